@@ -38,6 +38,7 @@ export const guards = [
   'NO_FAULT_TOLERANCE',
   'PORT_BLOCKED',
   'PROTECTED_DATA',
+  'PROTECTED_SERVICE',
   'UNREACHABLE_MANAGER',
   'WORKLOAD_INCOMPLETE',
 ] as const;

@@ -104,6 +104,9 @@ export const lacksOperationByKey = (error: unknown): boolean =>
 export const lacksDataProtection = (error: unknown): boolean =>
   error instanceof Error && error.message.startsWith('Cannot query field "protectData" ');
 
+export const lacksProtectionLevel = (error: unknown): boolean =>
+  error instanceof Error && error.message.startsWith('Cannot query field "protection" ');
+
 export const lacksInvitations = (error: unknown): boolean =>
   error instanceof Error && error.message.startsWith('Cannot query field "hasPassword" on type "Account"');
 

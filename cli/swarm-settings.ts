@@ -6,12 +6,13 @@ import type { ExternalCaInput, UpdateClusterInput } from './generated/documents.
 import { parseCsvFields } from './service/csv-fields.ts';
 import { collect, parseCount, parseDuration, readDocument } from './values.ts';
 
-export type SwarmSettings = {
+export type ProtectionOptions = { protect?: boolean; protectData?: boolean };
+
+export type SwarmSettings = ProtectionOptions & {
   certExpiry?: number;
   dispatcherHeartbeat?: number;
   externalCa?: ExternalCaInput[];
   maxSnapshots?: number;
-  protectData?: boolean;
   snapshotInterval?: number;
   taskHistoryLimit?: number;
 };
@@ -46,13 +47,30 @@ export const addCaFlags = (command: Command): Command =>
       collect(parseExternalCa),
     );
 
-export const addProtectDataFlags = (command: Command): Command =>
+export const addProtectionFlags = (command: Command): Command =>
   command
-    .option('--protect-data', 'refuse changes that put the data of a service at risk')
-    .option('--no-protect-data', 'only warn about such changes');
+    .option('--protect', 'pin services to their data, and refuse changes that lose data or stop a service')
+    .option('--no-protect', 'only warn about such changes; existing pins stay')
+    .option(
+      '--protect-data',
+      'only refuse changes that put data at risk; with --no-protect, lower the level to that',
+    )
+    .option('--no-protect-data', 'the same as --no-protect');
+
+/** Sends `protection` only for its own flags, because servers up to 0.5.0 lack it. */
+export const toProtectionInput = ({
+  protect,
+  protectData,
+}: ProtectionOptions): Pick<UpdateClusterInput, 'protection' | 'protectData'> => {
+  if (protect === undefined) return { protectData };
+  if (protect && protectData === false)
+    throw usageError('--protect cannot be combined with --no-protect-data.');
+  if (protect) return { protection: 'FULL' };
+  return { protection: protectData ? 'DATA' : 'NONE' };
+};
 
 export const addSettingFlags = (command: Command): Command =>
-  addProtectDataFlags(addCaFlags(command))
+  addProtectionFlags(addCaFlags(command))
     .option('--dispatcher-heartbeat <duration>', 'dispatcher heartbeat period', parseDuration)
     .option('--max-snapshots <count>', 'number of additional Raft snapshots to keep', parseCount)
     .option('--snapshot-interval <entries>', 'number of log entries between Raft snapshots', parseCount)
@@ -68,7 +86,7 @@ export const toSettingsInput = (
     externalCas: options.externalCa,
     heartbeatPeriodSeconds: options.dispatcherHeartbeat,
     keepOldSnapshots: options.maxSnapshots,
-    protectData: options.protectData,
+    ...toProtectionInput(options),
     snapshotInterval: options.snapshotInterval,
     taskHistoryLimit: options.taskHistoryLimit,
   };

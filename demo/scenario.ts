@@ -52,8 +52,8 @@ const formSwarm = async (step: RunStep, hosts: readonly DemoHost[], name: string
   const [first, ...others] = hosts;
   if (!first) throw new Error('a swarm needs a host');
   const { cluster } = await step(
-    `Create a swarm on ${first.machine.hostname}, with its data protected`,
-    `initCluster(input: { host: ${toLiteral(first.id)}, name: ${toLiteral(name)}, advertiseAddr: ${toLiteral(first.machine.address)}, protectData: true, reason: "the demo begins" })`,
+    `Create a swarm on ${first.machine.hostname}, with full protection`,
+    `initCluster(input: { host: ${toLiteral(first.id)}, name: ${toLiteral(name)}, advertiseAddr: ${toLiteral(first.machine.address)}, protection: FULL, reason: "the demo begins" })`,
   );
   if (!cluster) throw new Error('the new cluster has no id');
   if (others.length > 0) {

@@ -26,7 +26,9 @@ export const dataWarningCodes: readonly string[] = [
 ];
 
 const isRepeatedBy = (code: string, guard: string): boolean =>
-  guard === code || (guard === 'PROTECTED_DATA' && dataWarningCodes.includes(code));
+  guard === code ||
+  (guard === 'PROTECTED_DATA' && dataWarningCodes.includes(code)) ||
+  (guard === 'PROTECTED_SERVICE' && code === 'SERVICE_STOPS');
 
 /** Omits a warning that repeats a safety check, because overriding that check is already a confirmation. */
 export const listWarningsToConfirm = <Warning extends { code: string }>({

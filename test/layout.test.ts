@@ -10,7 +10,7 @@ const featureGroups = {
   admin: ['backup', 'key-rotation'],
   inspect: ['usage', 'logs', 'shell'],
   deploy: ['stacks', 'versions', 'git', 'undo'],
-  storage: ['volumes', 'move'],
+  storage: ['volumes', 'move', 'automatic-pins'],
   machines: [
     'adoption',
     'decommission',

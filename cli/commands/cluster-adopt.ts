@@ -12,7 +12,8 @@ import { isUnknownQueryError } from '../older-server.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult, reportUnchanged } from '../run-action.ts';
 import type { Session } from '../session.ts';
-import { addProtectDataFlags } from '../swarm-settings.ts';
+import type { ProtectionOptions } from '../swarm-settings.ts';
+import { addProtectionFlags, toProtectionInput } from '../swarm-settings.ts';
 
 type Report = AdoptionReportFieldsFragment;
 
@@ -55,7 +56,7 @@ const fetchReport = async (session: Session, cluster: string): Promise<Report | 
 };
 
 export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => {
-  addSubcommand<{ name?: string; caDigest?: string; approve?: boolean; protectData?: boolean }>(
+  addSubcommand<{ name?: string; caDigest?: string; approve?: boolean } & ProtectionOptions>(
     runtime,
     cluster,
     'adopt [cluster]',
@@ -64,13 +65,13 @@ export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => 
       isAction: true,
       examples: [
         'cluster adopt --dry-run',
-        'cluster adopt --name shop',
+        'cluster adopt --name shop --protect',
         'cluster adopt --approve',
         'cluster adopt ou2j1kz7yt0lw7i9x5f3hnq8v --name shop',
       ],
     },
     (command) =>
-      addProtectDataFlags(command)
+      addProtectionFlags(command)
         .option('--name <name>', 'new name')
         .option('--ca-digest <digest>', 'expected SHA-256 digest (hex) of the root certificate')
         .option('--approve', 'approve what the running stacks use, except what amounts to root'),
@@ -81,7 +82,7 @@ export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => 
         cluster: id,
         name: options.name,
         caDigest: options.caDigest,
-        protectData: options.protectData,
+        ...toProtectionInput(options),
       };
       const { operation, payload } = await performAction(session, AdoptClusterDocument, input, options);
       const result = { operation, payload: { ...payload, adoptionReport } };

@@ -12,10 +12,12 @@ import {
   DataProtectionDocument,
   DissolveClusterDocument,
   ForgetClusterDocument,
+  ProtectionDocument,
+  type ProtectionLevel,
   RenameClusterDocument,
 } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
-import { lacksDataProtection } from '../older-server.ts';
+import { lacksDataProtection, lacksProtectionLevel } from '../older-server.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
@@ -65,7 +67,18 @@ const fetchDataProtection = async (session: Session, id: string): Promise<boolea
   }
 };
 
-const formatCluster = (cluster: ClusterDetails & { protectData: boolean }): string =>
+const fetchProtection = async (session: Session, id: string): Promise<ProtectionLevel> => {
+  try {
+    return (await session.request(ProtectionDocument, { id })).cluster?.protection ?? 'NONE';
+  } catch (error) {
+    if (!lacksProtectionLevel(error)) throw error;
+    return (await fetchDataProtection(session, id)) ? 'DATA' : 'NONE';
+  }
+};
+
+const formatCluster = (
+  cluster: ClusterDetails & { protectData: boolean; protection: ProtectionLevel },
+): string =>
   [
     `ID:\t\t\t${cluster.id}`,
     `Name:\t\t\t${cluster.name}`,
@@ -77,6 +90,7 @@ const formatCluster = (cluster: ClusterDetails & { protectData: boolean }): stri
     ...cluster.joinTokens.map(formatToken),
     `Autolock:\t\t${cluster.settings?.autolock ? 'on' : 'off'}`,
     `Data protection:\t${cluster.protectData ? 'on' : 'off'}`,
+    `Protection level:\t${cluster.protection.toLowerCase()}`,
     ...(cluster.watcher.stale ? [`Out of date:\t\t${cluster.watcher.trouble}`] : []),
     ...cluster.reminders.map(
       ({ code, message, hint }) => `Reminder:\t\t${message}; ${translateLegacyText(hint)} (${code})`,
@@ -120,7 +134,8 @@ export const addCluster = (runtime: CliRuntime, program: Command): void => {
       const { id } = await resolveCluster(session, name);
       const { cluster: found } = await session.request(ClusterDetailsDocument, { id });
       if (!found) throw notFoundError(`There is no cluster ${name ?? id}.`);
-      const details = { ...found, protectData: await fetchDataProtection(session, id) };
+      const protection = await fetchProtection(session, id);
+      const details = { ...found, protectData: protection !== 'NONE', protection };
       session.out(session.format === 'json' ? JSON.stringify(details, null, 2) : formatCluster(details));
       return 'succeeded';
     },

@@ -36,7 +36,7 @@ export const addSwarmSettingsCommands = (runtime: CliRuntime, swarm: Command): v
       isAction: true,
       examples: [
         'swarm update --task-history-limit 3',
-        'swarm update --protect-data',
+        'swarm update --protect',
         'swarm update --autolock --cert-expiry 720h',
       ],
     },

@@ -29,7 +29,12 @@ import {
 import { revealSecret } from '../reveal-secret.ts';
 import { performAction, reportResult, reportUnchanged, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
-import { addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
+import {
+  addSettingFlags,
+  type SwarmSettings,
+  toProtectionInput,
+  toSettingsInput,
+} from '../swarm-settings.ts';
 import { asText, collect, collectText, parseCount, parseEnum, parseLabel } from '../values.ts';
 import { addSwarmSettingsCommands } from './swarm-settings.ts';
 
@@ -135,7 +140,7 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         defaultAddrPool,
         subnetSize: options.defaultAddrPoolMaskLength,
         autolock,
-        protectData: options.protectData,
+        ...toProtectionInput(options),
       };
       const result = await performAction(session, InitClusterDocument, input, options);
       if (result.operation.unchanged && result.operation.cluster) {
@@ -156,7 +161,7 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
           : '';
       const isCreated = node !== '';
       const cluster = isCreated ? (await resolveHost(session, host.id)).node?.cluster.id : undefined;
-      const { autolock: _locked, protectData: _protected, ...otherOptions } = options;
+      const { autolock: _locked, protect: _protect, protectData: _protectData, ...otherOptions } = options;
       const settings = toSettingsInput(otherOptions);
       const { availability } = options;
       // These options are applied afterwards, because Docker's init request lacks them or Skep has a separate

@@ -41,6 +41,7 @@ export const openFeatures = async ({ swarm, ...base }: Deps) => {
     repositories: deploy.services.repositories,
     gitSources: deploy.services.gitSources,
     moves: storage.services.moves,
+    automaticPins: storage.services.automaticPins,
     declarations: machines.services.declarations,
     ephemeralHosts: machines.ephemeralHosts,
     rebuilds: disasterRecovery.services.rebuilds,

@@ -4,8 +4,15 @@ import type { z } from 'zod';
 import type { MutationInputs, MutationName } from '../../shared/generated/mutations.ts';
 import type { Permission } from '../../shared/permissions.ts';
 
-/** The server starts the last three by itself, so they have no mutation. */
-export type ActionName = MutationName | 'finishMove' | 'removeEphemeralHost' | 'removeTemporaryChanges';
+/** The server starts all but the mutations by itself. */
+export type ActionName =
+  | MutationName
+  | 'addAutomaticPin'
+  | 'finishMove'
+  | 'removeAutomaticPin'
+  | 'removeEphemeralHost'
+  | 'removeTemporaryChanges'
+  | 'restorePinLabel';
 
 /** A mutation with its input, as a caller would send it. */
 export type MutationRequest<Name extends MutationName = MutationName> = {

@@ -69,6 +69,7 @@ export const guardNames = [
   'MANAGER_OUTAGE',
   'MANAGER_ADDRESS_TAKEN',
   'PROTECTED_DATA',
+  'PROTECTED_SERVICE',
 ] as const;
 export type GuardName = (typeof guardNames)[number];
 export type Guard = FindingDetails & { guard: GuardName; message: string };

@@ -17,6 +17,8 @@ export type LocalData = { kind: 'VOLUME' | 'BIND'; source: string; nodeId: strin
 /** A volume that belongs to one task. `path` is null if the agent does not report it. */
 export type AnonymousData = LocalData & {
   path: string | null;
+  /** Null if no measurement has ended in time. Absent in the operations of 0.5.0 and earlier. */
+  isEmpty?: boolean | null;
   /** The volume or folder that an update mounts at this path instead. */
   replacedBy?: string | undefined;
 };

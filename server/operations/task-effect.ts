@@ -1,6 +1,7 @@
 // Turns the predicted effect of an action on tasks into the impact and the warnings of its operation.
 
 import { maxSubjects } from '../../shared/max-subjects.ts';
+import type { ServiceSpec } from '../../shared/service-spec.ts';
 import { type FindingDetails, formatSubject, type Subject, serviceSubject } from '../platform/finding.ts';
 import { formatNames } from '../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../platform/next-step.ts';
@@ -11,6 +12,26 @@ import type { WarningCode } from './warning-codes.ts';
 
 /** The services of which tasks stop or start, the worst first, and what could not be checked for any of them. */
 export type TaskAnalysis = { services: ServiceImpact[]; unchecked: string[] };
+
+type NodeRole = 'WORKER' | 'MANAGER';
+
+/** What a request sets, for the rules that check the resulting state beside the predictions. */
+export type RequestedState = {
+  /** The requested nodes as they are afterwards. One that leaves the swarm counts as drained. */
+  nodes?: readonly {
+    id: string;
+    role: NodeRole;
+    observedRole: NodeRole;
+    availability: 'ACTIVE' | 'PAUSE' | 'DRAIN';
+    labels: Record<string, string>;
+  }[];
+  /** The hosts that join as active nodes. */
+  joins?: readonly { hostId: string; role: NodeRole; labels: readonly { key: string; value: string }[] }[];
+  /** The existing services that change. `spec` is null for a removal. */
+  services?: readonly { id: string; spec: ServiceSpec | null; startsTasks: boolean }[];
+  /** The services that the request itself takes care of, such as by moving their data. */
+  settledServiceIds?: readonly string[];
+};
 
 export type TaskEffect = {
   /** Null if the services were not analyzed. */
@@ -24,6 +45,8 @@ export type TaskEffect = {
   isVerified?: boolean;
   /** The specs of the services could not be read, so the warnings lack the risks to data. */
   hasUnknownMounts?: boolean;
+  /** Absent if nothing lasting is requested, as in a maintenance. */
+  requested?: RequestedState;
 };
 
 /** The effect of a request that leaves every running task alone. */

@@ -8,6 +8,8 @@ type OutOfService = {
   isSequential?: true;
   /** It drains or demotes a node only to remove it, so those changes are not settings of the node. */
   isDecommission?: true;
+  /** Its target nodes are removed from the cluster as they are. */
+  isRemoval?: true;
   /** Its target hosts leave their swarm, so their nodes go Down without an outage. */
   isLeave?: true;
 };
@@ -41,7 +43,7 @@ export type Traits = Partial<WriterTraits> & {
   yieldsToRollback?: true;
   /** It writes the record, the labels and the constraint of a pin one after the other, for its targets. */
   writesPins?: true;
-  /** It has its own rules for data, so PROTECTED_DATA refuses neither it nor its children. */
+  /** It has its own rules for data, so the protection of a cluster refuses neither it nor its children. */
   checksDataItself?: true;
   /** It removes or revokes its only target, so the shared rules check what depends on that. */
   removesTarget?: true;

@@ -12,6 +12,9 @@ import { noEffect, toImpact, withEffectWarnings } from './task-effect.ts';
 export const overridesProtection = ({ overrides }: Pick<Operation, 'overrides'>): boolean =>
   overrides.includes('PROTECTED_DATA') || overrides.includes('LOCAL_DATA');
 
+export const isProtectionGuard = ({ guard }: Pick<Guard, 'guard'>): boolean =>
+  guard === 'PROTECTED_DATA' || guard === 'PROTECTED_SERVICE';
+
 /** @throws Failure if a safety check failed and is not overridden. */
 export const checkGuards = (
   { guards = [] }: ValidationResult,
@@ -23,7 +26,7 @@ export const checkGuards = (
   const names = [...new Set(blocking.map(({ guard }) => guard))].join(', ');
   const { message, ...details } = mergeFindings(blocking);
   // A script may print only the hint, which must not suggest that giving up the data is the only way.
-  const remedy = first.guard === 'PROTECTED_DATA' && details.nextSteps?.[0];
+  const remedy = isProtectionGuard(first) && details.nextSteps?.[0];
   throw new Failure(
     // Clients know this refusal by the code that it had before it could be overridden.
     first.guard === 'MANAGER_OUTAGE' ? 'WOULD_LOSE_QUORUM' : first.guard,
@@ -90,6 +93,7 @@ const mergeGroup = (guard: GuardName, group: readonly Guard[]): Guard => {
   if (hasOneTitle || names.length < 2 || !subjects.every(({ kind, detail }) => kind === 'SERVICE' && detail))
     return merged;
   const listed = formatNames(names, 3);
+  if (guard === 'PROTECTED_SERVICE') return { ...merged, title: `${listed} would stop` };
   return {
     ...merged,
     title: isDataGuard({ guard }) ? `the data of ${listed} is at risk` : `${listed} are at risk`,

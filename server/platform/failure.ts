@@ -109,6 +109,8 @@ export const failureCodes = {
   CHANGED_SINCE: 'Others changed the same values after the operation that you undo.',
   LOCAL_DATA: 'A service would move away from its local volume or folder.',
   PROTECTED_DATA: 'The cluster protects its data, and the change would put the data of a service at risk.',
+  PROTECTED_SERVICE:
+    'The cluster has full protection, and a change of nodes would stop a service or risk the quorum.',
   WORKLOAD_INCOMPLETE: 'The services of a drained node have fewer running tasks than before, or would have.',
   SERVICE_NOT_STORED: 'The rollback cannot restore a service that the deployment removed.',
   MANAGER_ADDRESS_CHANGED: 'The only manager no longer has the address that other nodes use.',

@@ -87,6 +87,10 @@ import {
   updateWebhookAction,
 } from '../features/monitoring/webhooks/actions.ts';
 import { redeliverAction, testWebhookAction } from '../features/monitoring/webhooks/send-actions.ts';
+import { createAutomaticPinActions } from '../features/storage/automatic-pins/actions.ts';
+import { createServiceProtection } from '../features/storage/automatic-pins/service-protection.ts';
+import type { AutomaticPinDeps } from '../features/storage/automatic-pins/validate.ts';
+import { listPinsInStackFile, withAutomaticPins } from '../features/storage/automatic-pins/with-pins.ts';
 import { withRetainedCopy } from '../features/storage/move/accept-retained-copy.ts';
 import { createUnfinishedCopyRule } from '../features/storage/move/activation-guard.ts';
 import type { MoveDeps } from '../features/storage/move/deps.ts';
@@ -153,8 +157,9 @@ import type { DataTracker } from '../swarm/services/data/inventory/tracker.ts';
 import { listPinLabelsOfHost } from '../swarm/services/data/pins/labels.ts';
 import { pinServiceAction } from '../swarm/services/data/pins/pin.ts';
 import { unpinServiceAction } from '../swarm/services/data/pins/unpin.ts';
+import { createResultingStateRule } from '../swarm/services/data/protection/resulting-state-rule.ts';
 import { createProtectedDataRule } from '../swarm/services/data/protection/rule.ts';
-import { warnAboutUnpinnedServices } from '../swarm/services/data/protection/unpinned-warning.ts';
+import { createProtectedServiceRule } from '../swarm/services/data/protection/service-rule.ts';
 import { warnAboutJoinData } from '../swarm/services/data/warnings/join-data-warnings.ts';
 import type { ServicesDeps } from '../swarm/services/deps.ts';
 import {
@@ -184,6 +189,7 @@ export type ActionDeps = InviteAccountDeps &
   FollowDeps &
   RebuildDeps &
   MoveDeps &
+  AutomaticPinDeps &
   UnlockKeyDeps &
   ChannelDeps & {
     /** This is a function because the runner is created after its actions. */
@@ -218,11 +224,14 @@ export const createRules = (deps: ActionDeps): Rule[] => [
   createForgottenSourcesRule(deps),
   createRollbackRule(deps),
   createOpenEnrolmentsRule(deps),
+  createResultingStateRule(deps),
   createProtectedDataRule(deps),
+  createProtectedServiceRule(deps),
 ];
 
 export const createActions = (deps: ActionDeps): AnyAction[] => {
   const { operations, apiKeys, principals, clock } = deps;
+  const serviceProtection = createServiceProtection(deps);
   return [
     cancelOperationAction(operations, principals),
     sealAuditAction(deps.sealHistory),
@@ -252,13 +261,13 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     removeStaleVolumeAction(deps),
     preflightAction(deps),
     initClusterAction(deps, checkNoLeftoverTasks.bind(null, deps)),
-    adoptClusterAction(deps, warnAboutUnpinnedServices.bind(null, deps)),
+    adoptClusterAction(deps, serviceProtection),
     renameClusterAction(deps),
     forgetClusterAction(deps),
     revealJoinTokenAction(deps),
     revealUnlockKeyAction(deps),
     rotateJoinTokenAction(deps),
-    updateClusterAction(deps, warnAboutUnpinnedServices.bind(null, deps)),
+    updateClusterAction(deps, serviceProtection),
     rotateUnlockKeyAction(deps),
     rotateCaAction(deps),
     promoteNodesAction(deps),
@@ -295,21 +304,22 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     removeNetworkAction(deps),
     saveRegistryCredentialsAction(deps),
     removeRegistryCredentialsAction(deps),
-    createServiceAction(deps),
-    updateServiceAction(deps),
-    scaleServiceAction(deps),
-    withPause(deps, rollbackServiceAction(deps), 'a service was rolled back'),
+    withAutomaticPins(deps, createServiceAction(deps)),
+    withAutomaticPins(deps, updateServiceAction(deps)),
+    withAutomaticPins(deps, scaleServiceAction(deps)),
+    withAutomaticPins(deps, withPause(deps, rollbackServiceAction(deps), 'a service was rolled back')),
     removeServiceAction(deps),
     withRetainedCopy(deps, acceptDataMoveAction(deps)),
     moveServiceAction(deps),
     finishMoveAction(deps),
     pinServiceAction(deps),
     unpinServiceAction(deps),
+    ...createAutomaticPinActions(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
-    withSyncChecks(deps, deployStackAction(deps)),
+    withAutomaticPins(deps, withSyncChecks(deps, deployStackAction(deps)), listPinsInStackFile),
     withPause(deps, removeStackAction(deps), 'the stack was removed'),
-    withPause(deps, rollbackStackAction(deps), 'the stack was rolled back'),
+    withAutomaticPins(deps, withPause(deps, rollbackStackAction(deps), 'the stack was rolled back')),
     approveStackAction(deps),
     revokeStackApprovalsAction(deps),
     addRepositoryAction(deps),

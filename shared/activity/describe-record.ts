@@ -14,6 +14,8 @@ export type DescribedRecord = Omit<CompletedAction, 'changes'> & {
   phase: string;
   /** The data that the change puts at risk. Only an operation knows it. */
   dataAtRisk?: string | undefined;
+  /** The services that the change leaves without a task. Only an operation knows them. */
+  stoppedServices?: string | undefined;
   /** Missing if the reader may not see them. */
   changes?: readonly Change[] | undefined;
 };
@@ -88,7 +90,8 @@ const summarizeAction = (record: DescribedRecord, verbosity: Verbosity): Descrip
 export const summarizeRecord = (record: DescribedRecord, verbosity: Verbosity = 'brief'): Description => {
   const { text, values } = summarizeAction(record, verbosity);
   const risk = record.dataAtRisk && `data at risk: ${record.dataAtRisk}`;
-  return { text, values: [values, risk].filter(Boolean).join('; ') };
+  const stops = record.stoppedServices && `stops ${record.stoppedServices}`;
+  return { text, values: [values, stops, risk].filter(Boolean).join('; ') };
 };
 
 /** `tried to` alone means that it failed. */

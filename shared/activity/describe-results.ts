@@ -289,12 +289,14 @@ const mutationRules: Partial<Record<MutationName, ResultRule>> = {
 const rules: ReadonlyMap<string, ResultRule> = new Map(
   Object.entries<ResultRule>({
     ...mutationRules,
+    addAutomaticPin: { success: describePin },
     addressChanged: { values: listOldAndNew },
     configChanged: withValues,
     hostnameChanged: { values: listOldAndNew },
     networkChanged: withValues,
     nodeAdded: { success: describeAddedNode },
     nodeChanged: byChanges,
+    removeAutomaticPin: { success: describePin },
     secretChanged: withValues,
     serviceChanged: byChanges,
     swarmChanged: { success: describeSwarmChange },

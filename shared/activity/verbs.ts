@@ -127,6 +127,7 @@ const observedObjectPhrases = ['service', 'network', 'secret', 'config'].flatMap
 /** Audit records without a mutation: what Skep observed, denied, or did by itself. */
 const eventPhrases: Readonly<Record<string, Phrase>> = {
   ...Object.fromEntries(observedObjectPhrases),
+  addAutomaticPin: 'pin {service}',
   addressChanged: 'notice a new address of {host}',
   acceptInvitation: special.acceptInvitation,
   attachAgent: 'connect an agent',
@@ -155,8 +156,10 @@ const eventPhrases: Readonly<Record<string, Phrase>> = {
   readConfig: 'read {the config}',
   readLogs: special.withOptionalNames('read the logs', 'of'),
   readMetrics: 'read the metrics',
+  removeAutomaticPin: 'unpin {service}',
   removeEphemeralHost: 'remove {the ephemeral host}',
   removeTemporaryChanges: 'remove temporary changes from {service}',
+  restorePinLabel: 'restore the pin label of {service}',
   restored: 'restore the database from a backup',
   runInTask: 'run a command in {task}',
   serverKeyRotated: 'rotate the server’s key',

@@ -26,7 +26,7 @@ export type MonitoringDeps = FeatureDeps & {
 /** The services of other groups in which problems are found. */
 type ProblemSources = Pick<
   Parameters<typeof createProblems>[0],
-  'ephemeralHosts' | 'usage' | 'backups' | 'rebuilds' | 'moves' | 'gitSources'
+  'ephemeralHosts' | 'usage' | 'backups' | 'rebuilds' | 'moves' | 'automaticPins' | 'gitSources'
 > & { declarations: Declarations; repositories: RepositoryService };
 
 export const openMonitoring = async (deps: MonitoringDeps, sources: ProblemSources) => {

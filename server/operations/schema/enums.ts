@@ -67,6 +67,10 @@ export const GuardEnum = builder.enumType('Guard', {
       description:
         'The cluster protects its data, and the change may start a service without its data, drop that data, give it two writers or take it out of the swarm. An override of LOCAL_DATA overrides this check too.',
     },
+    PROTECTED_SERVICE: {
+      description:
+        'The cluster has the protection level FULL, and a change of nodes would leave a service without a task. It also fails for the drain of one of three or more managers while the others that respond are no quorum.',
+    },
     WORKLOAD_INCOMPLETE: {
       description: 'The services of a drained node have fewer running tasks than before, or would have.',
     },

@@ -7,9 +7,10 @@ import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { viewFinding } from '../../graphql/finding-view.ts';
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
+import type { Subject } from '../../platform/finding.ts';
 import { formatSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import type { Operation } from '../operation.ts';
+import type { Operation, Warning } from '../operation.ts';
 import { OperationRef } from './operation.ts';
 
 const maxNodes = 3;
@@ -19,18 +20,42 @@ const seesChanges = ({ principals, requester: { actor } }: Context, operation: O
   !principals.hasLegacyStackLimits(actor) &&
   principals.authorize(actor, 'audit:read', { cluster: operation.clusterId, stack: operation.stack ?? null });
 
-/** A single service is named with what happens to its data. A team sees only its own services. */
-const describeDataAtRisk = (operation: Operation, context: Context): string | undefined => {
-  const risks = operation.warnings.filter(({ dataRisk }) => dataRisk);
-  if (operation.state === 'REFUSED' || risks.length === 0) return undefined;
+/** A refused change has no effects, and a team sees only its own services. */
+const listVisibleSubjects = (
+  operation: Operation,
+  context: Context,
+  warnings: readonly Warning[],
+): Subject[] => {
+  if (operation.state === 'REFUSED' || warnings.length === 0) return [];
   const place = { cluster: operation.clusterId, stack: operation.stack };
-  const subjects = hideOtherStacks(context, operation, redact(risks)).flatMap(
+  return hideOtherStacks(context, operation, redact(warnings)).flatMap(
     (warning) => viewFinding(context, { ...warning, place }).subjects ?? [],
   );
-  const services = subjects.filter(({ kind }) => kind === 'SERVICE');
-  const names = [...new Set(services.map(({ name }) => name))].sort();
+};
+
+const listServiceNames = (subjects: readonly Subject[]): string[] =>
+  [...new Set(subjects.filter(({ kind }) => kind === 'SERVICE').map(({ name }) => name))].sort();
+
+/** A single service is named with what happens to its data. */
+const describeDataAtRisk = (operation: Operation, context: Context): string | undefined => {
+  const subjects = listVisibleSubjects(
+    operation,
+    context,
+    operation.warnings.filter(({ dataRisk }) => dataRisk),
+  );
+  const names = listServiceNames(subjects);
   if (names.length > 1) return formatNames(names);
-  return services[0] ? formatSubject(services[0]) : subjects.slice(0, maxNodes).map(formatSubject).join('; ');
+  const service = subjects.find(({ kind }) => kind === 'SERVICE');
+  return (
+    (service ? formatSubject(service) : subjects.slice(0, maxNodes).map(formatSubject).join('; ')) ||
+    undefined
+  );
+};
+
+const describeStoppedServices = (operation: Operation, context: Context): string | undefined => {
+  const stops = operation.warnings.filter(({ code }) => code === 'SERVICE_STOPS');
+  const names = listServiceNames(listVisibleSubjects(operation, context, stops));
+  return names.length > 0 ? formatNames(names) : undefined;
 };
 
 const toDescribedRecord = (operation: Operation, context: Context): Promise<DescribedRecord> => {
@@ -43,6 +68,7 @@ const toDescribedRecord = (operation: Operation, context: Context): Promise<Desc
     changes: endedAt && seesChanges(context, operation) ? redact(operation.changes) : undefined,
     failure,
     dataAtRisk: describeDataAtRisk(operation, context),
+    stoppedServices: describeStoppedServices(operation, context),
     // Only its own caller gets a dry run. Its undo may name an operation that the caller cannot see.
     input: dryRun && action !== 'undoOperation' && isObject(input) ? input : undefined,
   };
@@ -51,7 +77,7 @@ const toDescribedRecord = (operation: Operation, context: Context): Promise<Desc
 
 builder.objectFields(OperationRef, (t) => ({
   summary: t.string({
-    description: `${summaryDescription} While it is open: \`is draining web-1\`. In a dry run: \`would drain web-1\`. It names the data that the change puts at risk.`,
+    description: `${summaryDescription} While it is open: \`is draining web-1\`. In a dry run: \`would drain web-1\`. It names the services that the change stops, and the data that it puts at risk.`,
     resolve: async (operation, _, context) => describeRecord(await toDescribedRecord(operation, context)),
   }),
   summaryParts: t.field({

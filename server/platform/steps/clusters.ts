@@ -7,6 +7,12 @@ const { read, change } = defineCommands({ needsCluster: true });
 /** These commands name their cluster themselves, or concern none. */
 const named = defineCommands({});
 
+const protectionFlags = {
+  NONE: { 'no-protect': true },
+  DATA: { 'no-protect': true, 'protect-data': true },
+  FULL: { protect: true },
+} as const;
+
 export const clusterCommands = {
   listClusters: () => named.read(['skep cluster ls']),
   showAdvice: (name: string) =>
@@ -36,6 +42,10 @@ export const clusterCommands = {
     input?: MutationInputs['updateCluster'],
   ) =>
     change('updateCluster', ['skep swarm update', { cluster, ...flags }], { input, needsCluster: !cluster }),
+  setProtection: ({ id, name }: { id: string; name: string }, protection: keyof typeof protectionFlags) =>
+    named.change('updateCluster', ['skep swarm update', { cluster: name, ...protectionFlags[protection] }], {
+      input: { cluster: id, protection },
+    }),
   preflight: (hosts: readonly string[], cluster?: string) =>
     change('preflight', ['skep preflight', { cluster }, ...hosts], {
       needsCluster: !cluster,

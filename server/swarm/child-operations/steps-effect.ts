@@ -50,6 +50,9 @@ export const predictStepsEffect = async (
   const services = [...ofNodes, ...ofServices]
     .sort(compareServiceImpacts)
     .filter(({ serviceId }, index, all) => all.findIndex((other) => other.serviceId === serviceId) === index);
+  const settledServiceIds = others.flatMap(
+    ({ impact }) => impact?.services?.map(({ serviceId }) => serviceId) ?? [],
+  );
   const dataWarnings = others
     .flatMap(({ warnings }) => warnings)
     .filter((warning) => requiresConfirmation(warning) && !derivedCodes.includes(warning.code));
@@ -58,5 +61,7 @@ export const predictStepsEffect = async (
     warnings: [...nodeEffect.warnings, ...dataWarnings],
     hasUnknownMounts: nodeEffect.hasUnknownMounts,
     isVerified: nodeEffect.analysis === null,
+    // New nodes can take tasks, so each step is then checked when it runs.
+    requested: hasJoins ? {} : { ...nodeEffect.requested, settledServiceIds },
   };
 };

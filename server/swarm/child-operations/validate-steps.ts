@@ -114,8 +114,10 @@ export const validateSteps = async (
         };
       }),
   );
+  // A service that one step would stop may run on because of another, so the rule checks all steps together.
   const isWaived = ({ guard }: Guard): boolean =>
-    guard === 'PROTECTED_DATA' && operation.traits?.checksDataItself === true;
+    guard === 'PROTECTED_SERVICE' ||
+    (guard === 'PROTECTED_DATA' && operation.traits?.checksDataItself === true);
   for (const {
     step,
     child: { operation: child },

@@ -16,6 +16,9 @@ export const clusterStates = [
   'DISSOLVED',
 ] as const;
 export type ClusterState = (typeof clusterStates)[number];
+/** From the weakest to the strongest. Each level includes the one before it. */
+export const protectionLevels = ['NONE', 'DATA', 'FULL'] as const;
+export type ProtectionLevel = (typeof protectionLevels)[number];
 export const tokenRoles = ['WORKER', 'MANAGER'] as const;
 export type TokenRole = (typeof tokenRoles)[number];
 /**
@@ -101,8 +104,7 @@ export type Cluster = {
   adoptedAt: Date | null;
   /** The pinned digest of the root certificate. */
   caDigest: string | null;
-  /** Whether changes that put data at risk fail the safety check PROTECTED_DATA. */
-  protectData: boolean;
+  protection: ProtectionLevel;
   dissolvedAt: Date | null;
   createdAt: Date;
   /** Start time of the read that produced the fields below, or null if the cluster was never read. */
@@ -129,6 +131,10 @@ export type Cluster = {
   /** Null unless more than one swarm is known to have this id. */
   split: Split | null;
 };
+
+/** Whether changes that put data at risk fail the safety check PROTECTED_DATA. */
+export const protectsData = (cluster: Pick<Cluster, 'protection'> | null): boolean =>
+  cluster !== null && cluster.protection !== 'NONE';
 
 /**
  * An election takes up to 27 seconds (measured). A cluster without a leader for longer has lost its quorum.
@@ -237,7 +243,8 @@ export const toClusterScalars = (cluster: Cluster) => {
     reachable,
     tolerates,
     autolock: isAutolocked(cluster.swarm?.spec),
-    protectData: cluster.protectData,
+    protectData: protectsData(cluster),
+    protection: cluster.protection,
     specVersion: cluster.swarm?.version ?? 0,
     joinTokens: {
       WORKER: cluster.swarm && toFingerprint(cluster.swarm.tokens.WORKER),

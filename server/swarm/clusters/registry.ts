@@ -13,17 +13,23 @@ import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import { describeRemovedNode, type IsDecommission } from './changes/removed-nodes.ts';
 import { forgetTokenRotations } from './changes/token-actors.ts';
-import { type Cluster, type ObservedNode, toClusterScalars } from './cluster.ts';
+import type { ProtectionLevel } from './cluster.ts';
+import { type Cluster, type ObservedNode, protectsData, toClusterScalars } from './cluster.ts';
 import { getInitialHealth } from './health/node-health.ts';
 
 export type Clusters = Awaited<ReturnType<typeof createClusters>>;
+
+const toProtectionLevel = ({ protectData, protectFully }: Row): ProtectionLevel => {
+  if (!protectData) return 'NONE';
+  return protectFully ? 'FULL' : 'DATA';
+};
 
 const fromRow = (row: Row, nodes: ReadonlyMap<string, ObservedNode>, now: Date): Cluster => ({
   id: row.id,
   name: row.name,
   adoptedAt: row.adoptedAt,
   caDigest: row.caDigest,
-  protectData: row.protectData,
+  protection: toProtectionLevel(row),
   dissolvedAt: row.dissolvedAt,
   createdAt: row.createdAt,
   observedAt: row.observedAt,
@@ -66,7 +72,8 @@ const toColumns = (cluster: Cluster): Omit<Row, 'id'> => ({
   name: cluster.name,
   adoptedAt: cluster.adoptedAt,
   caDigest: cluster.caDigest,
-  protectData: cluster.protectData,
+  protectData: protectsData(cluster),
+  protectFully: cluster.protection === 'FULL',
   dissolvedAt: cluster.dissolvedAt,
   createdAt: cluster.createdAt,
   observedAt: cluster.observedAt,

@@ -4,12 +4,14 @@ import type { Warning } from '../../operations/operation.ts';
 import { getNames, listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
 import { nodeSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { mutationStep, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import { mutationStep, type NextStep, nextStep, stepView, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster } from '../clusters/cluster.ts';
+import { isFormerManager } from '../clusters/cluster.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { hasLeft } from '../membership/cleanup.ts';
 import { buildClusterModel, isSchedulable } from '../nodes/impact/cluster-model.ts';
 import { moveDataStep } from '../nodes/impact/remedies.ts';
 import { findStrandedServices } from '../nodes/impact/stranded.ts';
@@ -18,7 +20,7 @@ import type { WorkloadReader } from '../nodes/workload.ts';
 import { formatRecord } from '../services/data/inventory/record.ts';
 import type { DataTracker } from '../services/data/inventory/tracker.ts';
 import { seemsMovable } from '../services/data/movable.ts';
-import { isInUse } from '../services/data/protection/used-data.ts';
+import { isCurrentData, isInUse } from '../services/data/protection/used-data.ts';
 import type { Relocation } from './data-mover.ts';
 import { describePinnedServices, listPinnedServices, type PinnedDeps } from './pinned-services.ts';
 
@@ -51,6 +53,24 @@ export const suggestMovingData = (
   ];
 };
 
+const suggestAwaitingNode = ({ hosts }: RemovalDeps, { id, hostname }: NodeObservation): NextStep[] => {
+  const host = hosts.findByMember(id);
+  return [
+    viewStep(
+      `Keep the node, which gets its services back when ${hostname} is up again. See why it is down`,
+      skep.listProblems(),
+    ),
+    ...(host
+      ? [
+          nextStep(
+            `If ${hostname} is lost for good, replace its host`,
+            skep.replaceHost(host.name, 'NEW_HOST', { hostId: host.id, replacementId: '' }),
+          ),
+        ]
+      : []),
+  ];
+};
+
 const warnAboutStoredData = async (
   deps: RemovalDeps,
   clusterId: string,
@@ -76,17 +96,23 @@ const warnAboutStoredData = async (
       'docker volume ls',
       stepView('NODE_DISK', id),
     );
-    const nextSteps = suggestMovingData(deps, clusterId, [node], decommission);
-    // A decommission that moves data refuses by itself unless all of it is moved or given up.
-    const isSettled =
-      Boolean(decommission?.relocations) ||
-      node.status.state === 'DOWN' ||
-      findLeftNodeIds(deps.hosts).has(id);
-    const isNeeded = deps.dataTracker
+    const cluster = requireCluster(deps.clusters, clusterId);
+    const isFull = cluster.protection === 'FULL';
+    const isDown = node.status.state === 'DOWN';
+    const needed = deps.dataTracker
       .listInCluster(clusterId)
-      .some(
-        (record) => record.nodeId === id && isInUse(deps, requireCluster(deps.clusters, clusterId), record),
-      );
+      .filter((record) => record.nodeId === id && (isFull ? isCurrentData : isInUse)(deps, cluster, record));
+    const isSettled =
+      // A decommission that moves data refuses by itself unless all of it is moved or given up.
+      Boolean(decommission?.relocations) ||
+      findLeftNodeIds(deps.hosts).has(id) ||
+      // A Down node may only be rebooting. Removing a manager from before a recovery is a step of that recovery.
+      (isDown && (!isFull || isFormerManager(cluster, node) || hasLeft(deps, id)));
+    const isNeeded = needed.length > 0;
+    const nextSteps =
+      isDown && isNeeded && !isSettled
+        ? suggestAwaitingNode(deps, node)
+        : suggestMovingData(deps, clusterId, [node], decommission);
     return {
       code: 'DATA_STAYS',
       ...(isNeeded && !isSettled && { dataRisk: 'LEAVES_SWARM' }),

@@ -139,6 +139,16 @@ export const validateDecommission = async (
       ...selectTargets('FORCED').map((node) => warnAboutForcing(deps.hosts, state.nodes, node)),
     ],
     impact: roles.impact,
-    effect: { ...effect, warnings: effect.warnings.filter((warning) => !isAccepted(warning)) },
+    effect: {
+      ...effect,
+      warnings: effect.warnings.filter((warning) => !isAccepted(warning)),
+      requested: {
+        ...effect.requested,
+        settledServiceIds: [
+          ...relocations.flatMap(({ serviceIds }) => serviceIds),
+          ...(plan.acceptedData ?? []),
+        ],
+      },
+    },
   };
 };

@@ -165,7 +165,7 @@ export const removeNodesAction = (
 
   return defineAction({
     ...removeNodesMutation,
-    traits: { stackAccess: 'none', outOfService: {}, waitsForTasks: 'never' },
+    traits: { stackAccess: 'none', outOfService: { isRemoval: true }, waitsForTasks: 'never' },
     namedTargets: toNamedNodeTargets,
     resolve: async ({ force, ...nodes }, requester) => {
       const resolved = resolveNodes(

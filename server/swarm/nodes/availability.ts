@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
+import { noEffect } from '../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeChange, NodeUpdater } from './change.ts';
@@ -69,7 +70,7 @@ export const setNodeAvailabilityAction = ({
         operation,
         targets.filter((node) => node.availability === availability),
       );
-      const activated = availability === 'ACTIVE' ? targets.map((node) => ({ ...node, availability })) : [];
+      const changed = targets.map((node) => ({ ...node, availability }));
       const holds = targets
         .filter((node) => availability === 'ACTIVE' && node.availability !== 'ACTIVE')
         .flatMap((node) => deps.workload.checkHold(clusterId, node) ?? []);
@@ -79,7 +80,10 @@ export const setNodeAvailabilityAction = ({
             ...holds,
             ...checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)),
           ],
-          effect: await predictNodeEffect(deps, clusterId, state.nodes, activated),
+          effect:
+            availability === 'ACTIVE'
+              ? await predictNodeEffect(deps, clusterId, state.nodes, changed)
+              : { ...noEffect, requested: { nodes: changed } },
         };
       const effect = await previewDrain(deps.workload, clusterId, state.nodes, targets);
       return { effect, guards: guards.validate(operation, state.nodes, targets) };

@@ -53,7 +53,7 @@ export const createDrainGuards = ({
    * Of two queued operations, only the later one sees the other. An operation that has started is visible to
    * all.
    */
-  const listEarlierOperations = (operation: Operation): Operation[] => {
+  const listEarlierOperations = (operation: Pick<Operation, 'id' | 'clusterId'>): Operation[] => {
     const all = open();
     const ownIndex = all.findIndex(({ id }) => id === operation.id);
     return all.filter(
@@ -83,7 +83,7 @@ export const createDrainGuards = ({
     return isDrain && (!isSequential || getAffectedNodeIds(other).length > 0);
   };
 
-  const leaving = (operation: Operation): ReadonlySet<string> =>
+  const leaving = (operation: Pick<Operation, 'id' | 'clusterId'>): ReadonlySet<string> =>
     new Set([...findLeftNodeIds(hosts), ...listEarlierOperations(operation).flatMap(getAffectedNodeIds)]);
 
   const hostsServer = (nodeId: string): boolean => {

@@ -9,6 +9,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import { noEffect } from '../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { writesTargetNodes } from '../../operations/writes.ts';
+import { protectsData } from '../clusters/cluster.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import type { NodeUpdater } from './change.ts';
 import { type CachedServices, isUnusedByConstraints, type LabelChange, withLabels } from './label-moves.ts';
@@ -105,8 +106,8 @@ export const updateNodeLabelsAction = ({
     writes: writesTargetNodes,
     validate: async ({ clusterId, nodeIds, set, remove }, operation) => {
       const { dryRun } = operation;
-      // Only PROTECTED_DATA can refuse the change, so a recent read is enough in other clusters.
-      const needsFreshRead = dryRun || deps.clusters.find(clusterId)?.protectData;
+      // Only the protection of a cluster can refuse the change, so a recent read is enough in other clusters.
+      const needsFreshRead = dryRun || protectsData(deps.clusters.find(clusterId));
       const state = await (needsFreshRead
         ? change.readForChange(clusterId)
         : change.readRecentForChange(clusterId));
@@ -124,9 +125,9 @@ export const updateNodeLabelsAction = ({
             target: node.id,
           })),
       );
-      if (!dryRun && isUnusedByConstraints(deps.state, clusterId, { set, remove }))
-        return { warnings, effect: noEffect };
       const relabelled = nodes.map((node) => withLabels(node, { set, remove }));
+      if (!dryRun && isUnusedByConstraints(deps.state, clusterId, { set, remove }))
+        return { warnings, effect: { ...noEffect, requested: { nodes: relabelled } } };
       const effect = await predictNodeEffect(deps, clusterId, state.nodes, relabelled);
       return { warnings, effect };
     },

@@ -137,7 +137,8 @@ export const predictNodeEffect = async (
   const changed = targets.filter(
     (node) => node.status.state !== 'DOWN' && !isDeepStrictEqual(node, current.get(node.id)),
   );
-  if (changed.length === 0) return noEffect;
+  const requested = { nodes: targets };
+  if (changed.length === 0) return { ...noEffect, requested };
   const changedIds = changed.map(({ id }) => id);
   const state = await workload.readImpactState(clusterId, nodes, changedIds).catch(catchFailure);
   if (state instanceof Failure) {
@@ -145,6 +146,7 @@ export const predictNodeEffect = async (
     return {
       analysis: null,
       warnings: [{ code: 'WORKLOAD_UNKNOWN', dataRisk: 'UNKNOWN', message, target: null }],
+      requested,
     };
   }
   const model = await buildClusterModel(state);
@@ -155,5 +157,6 @@ export const predictNodeEffect = async (
     ...effect,
     warnings: [...effect.warnings, ...stranded, ...startWarnings],
     hasUnknownMounts: state.hasUnknownMounts,
+    requested,
   };
 };

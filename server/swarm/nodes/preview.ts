@@ -112,6 +112,7 @@ export const previewRoll = async (
   const containerWarnings = standaloneByNode.flatMap(({ node, found }) =>
     warnAboutStandaloneContainers(node, found),
   );
+  const requested = options.isTemporary ? {} : { nodes: targets.map(asRemoved) };
   if (state instanceof Failure) {
     const message = `Skep could not read what runs there: ${state.message}`;
     return {
@@ -121,6 +122,7 @@ export const previewRoll = async (
         ...containerWarnings,
       ],
       analysis: null,
+      requested,
     };
   }
   const model = await buildClusterModel(state);
@@ -142,6 +144,7 @@ export const previewRoll = async (
     ],
     analysis,
     hasUnknownMounts: state.hasUnknownMounts,
+    requested,
   };
 };
 

@@ -18,6 +18,7 @@ import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
 import { getCredentialNeeds, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
+import { warnAboutInheritedPin } from './data/pins/conflict-warning.ts';
 import { withPinOptions, withStoredPin } from './data/pins/keep-pin.ts';
 import { assertFitsPin } from './data/pins/rules.ts';
 import type { LocalDataDeps } from './data/warnings/local-data-warnings.ts';
@@ -238,7 +239,8 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
       const { clusterId, name } = plan;
       const requested = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
-      const spec = withStoredPin(deps, clusterId, buildSpec(plan, requested));
+      const requestedSpec = buildSpec(plan, requested);
+      const spec = withStoredPin(deps, clusterId, requestedSpec);
       assertFitsPin(deps.pins, clusterId, spec, null);
       const desired = withPinOptions(requested, spec);
       plan.allowances = authorizeChange(deps, actor, wholeCluster(clusterId), {
@@ -260,6 +262,7 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
       };
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
+        ...warnAboutInheritedPin(cluster, requestedSpec, spec),
         ...getPlacementWarnings(
           deps,
           plan.clusterId,

@@ -30,6 +30,7 @@ describe('the allow-list of the projection', () => {
         "Cluster.name itself",
         "Cluster.nodes itself",
         "Cluster.protectData itself",
+        "Cluster.protection itself",
         "Cluster.rootRotationInProgress itself",
         "Cluster.settings itself",
         "Cluster.spec itself",

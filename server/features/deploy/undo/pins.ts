@@ -10,8 +10,10 @@ export type PinUndoDeps = Pick<PinDeps, 'pins' | 'hosts'>;
 const describePin = (hostNames: readonly string[]): string =>
   hostNames.length > 0 ? `pinned to ${formatList(hostNames)}` : 'not pinned';
 
+const pinActions: readonly string[] = ['pinService', 'unpinService', 'addAutomaticPin', 'removeAutomaticPin'];
+
 export const isPinOperation = ({ operations }: ChangedObject): boolean =>
-  operations.every(({ action }) => action === 'pinService' || action === 'unpinService');
+  operations.every(({ action }) => pinActions.includes(action));
 
 export const planPinUndo = (
   deps: PinUndoDeps,

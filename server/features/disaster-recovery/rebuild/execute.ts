@@ -3,7 +3,7 @@ import type { Operation, Target } from '../../../operations/operation.ts';
 import { skipPendingTargets } from '../../../operations/skip-targets.ts';
 import { type ConcurrencyLimit, createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure, interrupted } from '../../../platform/failure.ts';
-import { setDataProtection } from '../../../swarm/clusters/actions/protect-data.ts';
+import { setProtection } from '../../../swarm/clusters/actions/protection.ts';
 import { readContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { parseFileValues, type RebuildOptions } from './input.ts';
@@ -67,8 +67,15 @@ const begin = async (
   run: Run,
   { options: { cluster, into, poweredOff, skip, startEmpty, placements }, lostNodeIds = [] }: StoredPlan,
 ): Promise<void> => {
-  if (clusters.find(cluster)?.protectData && rebuilds.find(cluster)?.into !== into)
-    await setDataProtection(clusters, run, into, true);
+  const level = clusters.find(cluster)?.protection ?? 'NONE';
+  // The new cluster keeps a stronger level of its own.
+  if (level !== 'NONE' && rebuilds.find(cluster)?.into !== into)
+    await setProtection(
+      clusters,
+      run,
+      into,
+      level === 'FULL' ? { protection: level } : { protectData: true },
+    );
   await rebuilds.update(cluster, (before) => ({
     from: cluster,
     into,

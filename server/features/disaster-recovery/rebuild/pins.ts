@@ -27,7 +27,13 @@ export const movePins = async (
 ): Promise<void> => {
   const created = new Set(current.services.map(({ name }) => name.toLowerCase()));
   for (const pin of deps.pins.list(from.id)) {
-    if (!created.has(pin.serviceName)) await applyPin(deps, run, { ...pin, clusterId: into.id });
+    const moved = { ...pin, clusterId: into.id };
+    const hostIds = deps.pins.find(into.id, pin.serviceName)?.hostIds;
+    if (!created.has(pin.serviceName)) await applyPin(deps, run, moved);
+    else if (hostIds) await deps.pins.save({ ...moved, hostIds });
     await deps.pins.save({ ...pin, hostIds: [] });
   }
+  for (const serviceName of deps.pins.listOptOuts(from.id))
+    if (!deps.pins.find(into.id, serviceName))
+      await deps.pins.save({ clusterId: into.id, serviceName, hostIds: [], isOptOut: true });
 };

@@ -5,9 +5,13 @@ import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { isSchedulable } from '../../../swarm/nodes/impact/cluster-model.ts';
-import { classifyMounts, formatMount, hasLocalData } from '../../../swarm/nodes/impact/local-data.ts';
+import {
+  classifyMounts,
+  formatMount,
+  hasLocalData,
+  isPerSlot,
+} from '../../../swarm/nodes/impact/local-data.ts';
 import { findPinObstacle, toPinCandidate } from '../../../swarm/services/data/pins/rules.ts';
-import { isPerSlot } from '../../../swarm/services/data/warnings/find-missed-data.ts';
 import {
   matchesAllConstraints,
   matchesConstraint,

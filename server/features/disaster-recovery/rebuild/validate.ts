@@ -5,7 +5,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { ValidationResult } from '../../../operations/action.ts';
 import { getRequester } from '../../../operations/child.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../../operations/operation.ts';
-import { mergeGuards } from '../../../operations/validation.ts';
+import { isProtectionGuard, mergeGuards } from '../../../operations/validation.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure, type FailureInfo, toFailureInfo } from '../../../platform/failure.ts';
 import { formatNames } from '../../../platform/format-names.ts';
@@ -74,7 +74,7 @@ const dryRunStep = async (
       .operation;
     if (step.stage === 'services') return failure?.code === 'NOT_ALLOWED' ? toRefusal(failure) : [];
     if (failure && !guardNames.some((name) => name === failure.code)) return toRefusal(failure);
-    return guards.filter(({ guard }) => guard !== 'PROTECTED_DATA' && !step.overrides?.includes(guard));
+    return guards.filter(({ guard }) => !isProtectionGuard({ guard }) && !step.overrides?.includes(guard));
   } catch (error) {
     if (error instanceof Failure) return toRefusal(toFailureInfo(error));
     throw error;

@@ -1,9 +1,19 @@
 // Protects the data in the volumes that a prune may remove.
 import type { Commands } from '../../../hosts/agents/commands.ts';
-import { getHostClusterId, type Host } from '../../../hosts/host.ts';
-import type { Warning } from '../../../operations/operation.ts';
+import { getHostClusterId, getHostNodeId, type Host } from '../../../hosts/host.ts';
+import type { Guard, Warning } from '../../../operations/operation.ts';
+import { formatSubject, serviceSubject, withMessage } from '../../../platform/finding.ts';
+import { nextStep } from '../../../platform/next-step.ts';
+import { chain } from '../../../platform/steps/command.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import type { Clusters } from '../../../swarm/clusters/registry.ts';
+import { formatLocalData } from '../../../swarm/nodes/impact/local-data.ts';
+import { hasService } from '../../../swarm/services/data/inventory/follow-hosts.ts';
 import { holdsLocalData } from '../../../swarm/services/data/inventory/record.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
+import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
+import type { UsedDataDeps } from '../../../swarm/services/data/protection/used-data.ts';
+import { isCurrentData } from '../../../swarm/services/data/protection/used-data.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 
 /** Agents up to 0.2.0 also report the volumes of plugins and of the cluster as unused, which other hosts may use. */
@@ -48,4 +58,43 @@ export const warnOfServiceVolumes = (
     message: `${message}; it cannot be restored`,
     target: host.id,
   }));
+};
+
+/** Scripts compute the names of volumes, so naming one is no consent in a fully protected cluster. */
+export const checkCurrentVolumes = (
+  deps: UsedDataDeps & { clusters: Clusters; pins: PinStore },
+  host: Host | null,
+  volumes: readonly string[],
+): Guard[] => {
+  const cluster = deps.clusters.find((host && getHostClusterId(host)) ?? '');
+  if (!host || cluster?.protection !== 'FULL') return [];
+  return deps.dataTracker
+    .listInCluster(cluster.id)
+    .filter(
+      ({ kind, source, nodeId }) =>
+        kind === 'VOLUME' && volumes.includes(source) && nodeId === getHostNodeId(host),
+    )
+    .filter((record) => isCurrentData(deps, cluster, record))
+    .map((record) => {
+      const { source, serviceId } = record;
+      const name = record.serviceName ?? source;
+      const subject = serviceSubject(
+        { serviceId, name },
+        `loses its current data: ${formatLocalData(record)}`,
+      );
+      const removal = hasService(deps.state, record) ? [skep.removeServices([name])] : [];
+      const unpin = deps.pins.find(cluster.id, name) ? [skep.unpinService(name)] : [];
+      const nextSteps = [
+        nextStep(`Leave out the volume ${source}`),
+        nextStep(
+          `If ${name} and its data are no longer needed, remove what still refers to them first`,
+          chain(...removal, ...unpin),
+        ),
+      ];
+      const title = `the data of ${name} would be deleted`;
+      return withMessage(
+        { guard: 'PROTECTED_DATA', title, subjects: [subject], nextSteps },
+        formatSubject(subject),
+      );
+    });
 };

@@ -9,16 +9,19 @@ import type { Action, Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
+import { mergeGuards } from '../../../operations/validation.ts';
 import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
+import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import type { WorkloadReader } from '../../../swarm/nodes/workload.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
+import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
 import type { ReadServices } from '../../../swarm/services/read.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
 import { countSkippedItems, limitToItems, type PruneItems } from './prune-items.ts';
-import { selectLocalVolumes, warnOfServiceVolumes } from './prune-volumes.ts';
+import { checkCurrentVolumes, selectLocalVolumes, warnOfServiceVolumes } from './prune-volumes.ts';
 import { type NeededResources, readRemovable, selectEndedTasks, selectRemovable } from './removable.ts';
 
 export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
@@ -213,7 +216,9 @@ const pruneHost = async (
 
 export const pruneHostsMutation = defineMutation('pruneHosts', 'host:prune', inputSchema);
 
-export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => ({
+export const pruneHostsAction = (
+  deps: PruneDeps & { clusters: Clusters; pins: PinStore },
+): Action<Input, PrunePlan> => ({
   ...pruneHostsMutation,
   traits: { stackAccess: 'none' },
   writes: null,
@@ -270,6 +275,9 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
         target: null,
       });
     return {
+      guards: mergeGuards(
+        hosts.flatMap((plan) => checkCurrentVolumes(deps, deps.hosts.find(plan.host), plan.volumes)),
+      ),
       warnings: [
         ...warnings,
         ...hosts.flatMap((plan) => warnOfServiceVolumes(deps, deps.hosts.find(plan.host), plan.volumes)),

@@ -8,8 +8,11 @@ import type { NodeObservation } from '../../../swarm/clusters/observe/observatio
 import type { ImpactService } from '../../../swarm/nodes/impact/state.ts';
 import type { DataHome } from '../../../swarm/services/data/inventory/homes.ts';
 import { type DataPlace, isLocal, locateData } from '../../../swarm/services/data/locate-data.ts';
+import { locateServiceData } from '../../../swarm/services/data/service-data.ts';
+import { getServiceKind } from '../../../swarm/services/kinds/service-kind.ts';
 import { retryRead } from '../../../swarm/services/temporary/remove-temporary.ts';
 import type { Task } from '../../../swarm/tasks/tasks.ts';
+import { hasNotEnded, isEnding } from '../../../swarm/tasks/tasks.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenancePlan, TaskDataHome } from './plan.ts';
 
@@ -41,15 +44,31 @@ const toTaskHomes = ({
     move: null,
   }));
 
+/** Returns the tasks of a server that wait for their restart on a node with its data. */
+const readWaitingTasks = async (
+  { services, clusters, dataTracker }: MaintenanceDeps,
+  clusterId: string,
+  serviceId: string,
+): Promise<Task[]> => {
+  const read = await services.one(clusterId, serviceId);
+  if (!read || getServiceKind(read).kind !== 'server') return [];
+  const places = locateServiceData(dataTracker, requireCluster(clusters, clusterId), read);
+  const homeIds = places.filter(({ use, record }) => use === 'IN_USE' && record).map(({ nodeId }) => nodeId);
+  return read.tasks.filter(
+    (task) => hasNotEnded(task) && !isEnding(task) && homeIds.includes(task.nodeId ?? ''),
+  );
+};
+
 /**
- * Reads the replicated services whose running tasks use local data.
+ * Reads the replicated services whose tasks use local data, or wait for their restart beside it.
  * @throws Failure if the cluster cannot be read.
  */
 export const readServicesWithData = async (
-  { workload, clusters, dataTracker }: MaintenanceDeps,
+  deps: MaintenanceDeps,
   clusterId: string,
   skippedIds: readonly string[] = [],
 ): Promise<ServiceWithData[]> => {
+  const { workload, clusters, dataTracker } = deps;
   const skipped = new Set(skippedIds);
   const services = [...(await workload.readSpecs(clusterId)).values()].filter(
     ({ id, mode, mounts }) =>
@@ -57,9 +76,14 @@ export const readServicesWithData = async (
   );
   if (services.length === 0) return [];
   const { nodes } = requireCluster(clusters, clusterId);
-  const tasks = (await workload.ofCluster(clusterId)).tasks.filter(({ state }) =>
+  const started = (await workload.ofCluster(clusterId)).tasks.filter(({ state }) =>
     ['STARTING', 'RUNNING'].includes(state),
   );
+  const startedIds = new Set(started.map(({ serviceId }) => serviceId));
+  const waiting: Task[] = [];
+  for (const { id } of services.filter((service) => service.slotCount !== 0 && !startedIds.has(service.id)))
+    waiting.push(...(await readWaitingTasks(deps, clusterId, id)));
+  const tasks = [...started, ...waiting];
   const tasksByService = groupBy(tasks, ({ serviceId }) => serviceId);
   const listTasks = (serviceId: string): PlacedTask[] => tasksByService.get(serviceId) ?? [];
   const findNode = ({ nodeId }: PlacedTask): NodeObservation | undefined =>

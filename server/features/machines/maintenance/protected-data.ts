@@ -2,6 +2,7 @@
 import type { Run } from '../../../operations/action.ts';
 import { overridesProtection } from '../../../operations/validation.ts';
 import { formatNextStep } from '../../../platform/next-step.ts';
+import { protectsData } from '../../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { previewDrain } from '../../../swarm/nodes/preview.ts';
 import { findDataRisks } from '../../../swarm/services/data/protection/find-data-risks.ts';
@@ -22,7 +23,7 @@ export const explainDataRisk = async (
   next: NodeObservation,
 ): Promise<string | null> => {
   const cluster = deps.clusters.find(clusterId);
-  if (graceful || !cluster?.protectData || overridesProtection(run.operation)) return null;
+  if (graceful || !cluster || !protectsData(cluster) || overridesProtection(run.operation)) return null;
   if (skipsDrain(deps, clusterId, nodes, next)) return null;
   const [last, atMs] = [lastRisks.get(run), run.clock.monotonicMs()];
   if (last && atMs - last.atMs < recheckMs) return last.reason;

@@ -8,7 +8,7 @@ import type { Operation } from '../../../operations/operation.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { ApprovalStore } from '../../../swarm/approvals/store.ts';
-import { getClusterState } from '../../../swarm/clusters/cluster.ts';
+import { getClusterState, protectsData } from '../../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { isListedMissing } from '../../../swarm/clusters/health/diagnose-node.ts';
 import type { NodeChangeHistory } from '../../../swarm/nodes/change-history.ts';
@@ -16,6 +16,7 @@ import type { Outages } from '../../../swarm/outages/open.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import { isHome, isLocal } from '../../../swarm/services/data/locate-data.ts';
 import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
+import type { UnpinnedDeps } from '../../../swarm/services/data/pins/unpinned.ts';
 import { locateCachedData } from '../../../swarm/services/data/service-data.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
@@ -28,6 +29,7 @@ import type { RebuildRecords } from '../../disaster-recovery/recovery/rebuild-re
 import type { Usage } from '../../inspect/usage/usage.ts';
 import type { EphemeralHosts } from '../../machines/ephemeral/watch.ts';
 import type { Declarations } from '../../machines/fleet/declarations.ts';
+import type { AutomaticPinState } from '../../storage/automatic-pins/state.ts';
 import type { MoveStore } from '../../storage/move/store.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
 import { createAgentlessCopyDetector } from './detect-agentless-copies.ts';
@@ -69,6 +71,7 @@ import { detectSuspendedEnrolments } from './detect-suspended-enrolments.ts';
 import { detectSyncDrift } from './detect-sync-drift.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import { detectTwoWriters } from './detect-two-writers.ts';
+import { detectUnpinnedData } from './detect-unpinned-data.ts';
 import { detectUnprotectedData } from './detect-unprotected-data.ts';
 import type { DetectedProblem, Problem } from './problem.ts';
 import { refineForEphemeralHosts } from './refine-ephemeral.ts';
@@ -98,6 +101,8 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   ephemeralHosts: EphemeralHosts;
   approvals: ApprovalStore;
   pins: PinStore;
+  automaticPins: AutomaticPinState;
+  registries: UnpinnedDeps['registries'];
   nodeChanges: NodeChangeHistory;
   diagnoseDisk: DiagnoseDisk;
   getServerCertificate: GetServerCertificate;
@@ -219,13 +224,14 @@ export const createFindingCollector = (
         ),
         ...detectTwoWriters(sources, cluster.id),
         ...detectUnprotectedData(sources, cluster),
+        ...detectUnpinnedData(sources, cluster),
       );
       for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
         findings.push(...detectAnonymousData(state.service(cluster.id, id), records));
       findings.push(
         ...(await detectDrainedNodes(cluster, operations)),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), operations),
-        ...detectPinProblems(sources, cluster, operations),
+        ...detectPinProblems(sources, cluster, operations, now),
         ...risks.detect(cluster),
         ...detectNodeCertificates(cluster, now),
       );
@@ -307,7 +313,7 @@ export const createFindingCollector = (
     if (!cluster || cluster.dissolvedAt) return false;
     if (kind === 'LOW_SPARE_CAPACITY' || kind === 'REPLICAS_ON_ONE_NODE')
       return cluster.readError !== null || !risks.hasResult(cluster.id);
-    if (kind === 'DATA_UNPROTECTED' && cluster.readError) return !cluster.protectData;
+    if (kind === 'DATA_UNPROTECTED' && cluster.readError) return !protectsData(cluster);
     const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
     if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;
     if (!wasRead || cluster.readError) return true;

@@ -1,16 +1,20 @@
-// Detects pins that the swarm does not follow. Skep repairs none of them, because after a restore its record may be
-// the older side.
+// Detects pins that the swarm does not follow. Only a fully protected cluster repairs any, and only where the swarm shows
+// that the record is not outdated, as it may be after a restore.
 
-import { followsPin, isPinLabel } from '../../../../shared/service-pins.ts';
+import { followsPin, isPinLabel, toPinConstraint, toPinLabel } from '../../../../shared/service-pins.ts';
 import type { Host } from '../../../hosts/host.ts';
+import { hasLeftNode } from '../../../hosts/host.ts';
+import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import type { NextStep } from '../../../platform/next-step.ts';
 import { mutationStep, nextStep } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
+import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import { listOccupiedNodeIds } from '../../../swarm/services/data/pins/data-places.ts';
 import { hasPinLabel, listNodeIdsOfHosts } from '../../../swarm/services/data/pins/labels.ts';
@@ -19,12 +23,21 @@ import {
   suggestPinToRestoredData,
 } from '../../../swarm/services/data/pins/restored-data.ts';
 import { listLastingConflicts } from '../../../swarm/services/data/pins/rules.ts';
-import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
+import type { PinStore, ServicePin } from '../../../swarm/services/data/pins/store.ts';
 import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
+import { needsLocalData } from '../../storage/automatic-pins/plan.ts';
+import type { AutomaticPinState } from '../../storage/automatic-pins/state.ts';
+import { toPinKey } from '../../storage/automatic-pins/state.ts';
 import { formatFileReminder } from './plan-return.ts';
 import { type DetectedProblem, getProblemId } from './problem.ts';
 
-type Sources = { hosts: Hosts; state: SwarmState; pins: PinStore; dataTracker: DataTracker };
+type Sources = {
+  hosts: Hosts;
+  state: SwarmState;
+  pins: PinStore;
+  dataTracker: DataTracker;
+  automaticPins: AutomaticPinState;
+};
 type Diagnosis = Pick<DetectedProblem, 'kind' | 'severity' | 'summary' | 'cause' | 'next' | 'alternative'>;
 
 /** `recorded` has the hosts of the record, and `labelled` the nodes with the label. `current` are the nodes of the former. */
@@ -80,6 +93,20 @@ const diagnoseLabels = ({ hosts }: Sources, pin: PinState): Diagnosis | null => 
   };
 };
 
+/** A host whose node was removed while it was away still runs that node, and cannot join until it has left. */
+const suggestRejoin = (hosts: Hosts, cluster: Cluster, host: Host): NextStep => {
+  const { id, name, membership, report, memberships } = host;
+  const rejoin = toRejoinCommand(name, memberships[0]?.settings);
+  const runsRemovedNode =
+    membership?.clusterId === cluster.id && report?.swarm && !hasLeftNode(report.swarm, membership.nodeId);
+  return runsRemovedNode
+    ? nextStep(
+        `Let ${name} leave its removed node, and join it again`,
+        chain(skep.forceLeave(toHostReference(host, hosts.list()), id), rejoin),
+      )
+    : nextStep(`Join ${name} again`, rejoin);
+};
+
 const diagnoseHosts = (
   { hosts, dataTracker }: Sources,
   { cluster, service, recorded, current }: PinState,
@@ -106,22 +133,23 @@ const diagnoseHosts = (
     cause: first
       ? `${listNames(getHostNames(gone))} ${gone.length === 1 ? 'is' : 'are'} no longer in the cluster, and a pin never passes to another machine`
       : 'its host was forgotten or replaced, and a pin never passes to another machine',
-    next: canRejoin
-      ? nextStep(`Join ${first.name} again`, toRejoinCommand(first.name, first.memberships[0]?.settings))
-      : restore,
+    next: canRejoin ? suggestRejoin(hosts, cluster, first) : restore,
     alternative: canRejoin
       ? restore
       : mutationStep('Let it start on any node, without its data', skep.unpinService(name), cluster.id),
   };
 };
 
-const diagnoseConstraint = ({
-  cluster,
-  service,
-  recorded,
-  current,
-  occupiedIds,
-}: PinState): Diagnosis | null => {
+const describeLastingCure = (service: CachedService): string =>
+  getStackName(service) === null
+    ? `change ${service.name} with skep, or add the constraint ${toPinConstraint(service.name)} wherever you define it`
+    : `deploy the stack with skep, or add the line "- ${toPinConstraint(service.name)}" to deploy.placement.constraints in its stack file`;
+
+const diagnoseConstraint = (
+  { automaticPins }: Sources,
+  { cluster, service, recorded, current, occupiedIds }: PinState,
+): Diagnosis | null => {
+  const delay = automaticPins.delays.get(toPinKey(cluster.id, service.name));
   const isLimited = recorded.length < 2 || service.maxReplicasPerNode === 1;
   if (recorded.length === 0 || (followsPin(service) && isLimited)) return null;
   const names = getHostNames(recorded);
@@ -133,7 +161,7 @@ const diagnoseConstraint = ({
     kind: 'PIN_DROPPED',
     severity: 'WARNING',
     summary: 'has lost its pin',
-    cause: `a change outside Skep, such as docker stack deploy, removed its ${followsPin(service) ? 'limit of one replica per node' : 'constraint'}, so nothing keeps it on ${listNames(names)}`,
+    cause: `a change outside Skep, such as docker stack deploy, removed its ${followsPin(service) ? 'limit of one replica per node' : 'constraint'}, so nothing keeps it on ${listNames(names)}. ${delay ? `${delay.reason}. ` : ''}To make the pin last, ${describeLastingCure(service)}`,
     next: mutationStep(
       `Pin it again${hasLeft ? `, which moves it back to ${listNames(names)}` : ''}${formatFileReminder(service, current)}`,
       chain(...removal, skep.pinService(service.name, names)),
@@ -142,6 +170,60 @@ const diagnoseConstraint = ({
     alternative: mutationStep('Remove the pin', skep.unpinService(service.name), cluster.id),
   };
 };
+
+/** Without this problem, a user would learn of a dropped pin only when the service has started without its data. */
+const diagnoseOutsideSpec = (
+  { cluster, service }: PinState,
+  { outsideSpec }: ServicePin,
+): Diagnosis | null => {
+  if (outsideSpec?.serviceVersion !== service.version) return null;
+  const risk =
+    'Docker drops a pin in the same write that replaces the task, which can then start without its data';
+  return {
+    kind: 'PIN_NOT_IN_FILE',
+    severity: outsideSpec.hasDroppedPin ? 'WARNING' : 'NOTE',
+    summary: 'loses its pin at the next deployment with docker',
+    cause: outsideSpec.hasDroppedPin
+      ? `a change outside Skep, such as docker stack deploy, removed its pin, and Skep has pinned it again. ${risk}`
+      : `its stack was deployed outside Skep, from a file without the pin. ${risk}`,
+    next: nextStep(`To make the pin last, ${describeLastingCure(service)}`),
+    alternative: mutationStep('Remove the pin', skep.unpinService(service.name), cluster.id),
+  };
+};
+
+/** A restored label is a warning for an hour, and then a note, so that the work of a nightly job is still seen. */
+const restoredLabelMs = { warning: 3_600_000, note: 24 * 3_600_000 };
+
+const diagnoseRestoredLabel = (
+  { cluster, service, recorded }: PinState,
+  { labelRestoredAt }: ServicePin,
+  now: Date,
+): Diagnosis | null => {
+  const ageMs = labelRestoredAt ? now.getTime() - Date.parse(labelRestoredAt) : Number.POSITIVE_INFINITY;
+  if (ageMs >= restoredLabelMs.note) return null;
+  const label = toPinLabel(service.name);
+  return {
+    kind: 'PIN_LABEL_RESTORED',
+    severity: ageMs < restoredLabelMs.warning ? 'WARNING' : 'NOTE',
+    summary: 'had lost the node label of its pin',
+    cause: `a change outside Skep removed the label ${label} from ${listNames(getHostNames(recorded))}, which stops the service, and Skep has put it back. A tool that replaces all labels of a node does that`,
+    next: nextStep(
+      'Make your tools keep the node labels that start with skep.pin. This problem ends by itself after a day',
+    ),
+    alternative: mutationStep('Remove the pin', skep.unpinService(service.name), cluster.id),
+  };
+};
+
+/** Whether a fully protected cluster is about to remove the record, or has kept only the label for a stack file. */
+const isEndedPin = (
+  sources: Sources,
+  cluster: Cluster,
+  service: CachedService,
+  record: ServicePin | null,
+): boolean =>
+  cluster.protection === 'FULL' &&
+  !followsPin(service) &&
+  (record === null || (record.isAutomatic === true && !needsLocalData(sources, cluster, service)));
 
 const isWritingPin = (
   { traits, clusterId, targets }: Operation,
@@ -159,6 +241,7 @@ export const detectPinProblems = (
   sources: Sources,
   cluster: Cluster,
   operations: readonly Operation[],
+  now: Date,
 ): DetectedProblem[] => {
   const { hosts, state, pins } = sources;
   // The label of an earlier node, or of a forgotten machine, has no effect while that node is Down.
@@ -169,9 +252,11 @@ export const detectPinProblems = (
   );
   return state.services(cluster.id).flatMap((service): DetectedProblem[] => {
     const { id, name } = service;
-    const hostIds = pins.find(cluster.id, name)?.hostIds ?? [];
+    const record = pins.find(cluster.id, name);
+    const hostIds = record?.hostIds ?? [];
     const labelled = candidates.filter((node) => hasPinLabel(node, name));
     if (hostIds.length + labelled.length === 0 && !followsPin(service)) return [];
+    if (isEndedPin(sources, cluster, service, record)) return [];
     if (operations.some((operation) => isWritingPin(operation, service, hostIds))) return [];
     const pin: PinState = {
       cluster,
@@ -188,7 +273,8 @@ export const detectPinProblems = (
     const diagnosis =
       diagnoseLabels(sources, { ...pin, labelled: labelled.filter((node) => !hasLeft(node)) }) ??
       diagnoseHosts(sources, pin) ??
-      diagnoseConstraint(pin);
+      diagnoseConstraint(sources, pin) ??
+      (record && (diagnoseRestoredLabel(pin, record, now) ?? diagnoseOutsideSpec(pin, record)));
     if (!diagnosis) return [];
     const subject = { kind: 'SERVICE', id, name } as const;
     return [

@@ -2,12 +2,13 @@
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import { protectsData } from '../../../swarm/clusters/cluster.ts';
 import { isInUse, type UsedDataDeps } from '../../../swarm/services/data/protection/used-data.ts';
 import type { DetectedProblem } from './problem.ts';
 
 export const detectUnprotectedData = (deps: UsedDataDeps, cluster: Cluster): DetectedProblem[] => {
-  const { id, name, adoptedAt, protectData } = cluster;
-  if (protectData || adoptedAt === null) return [];
+  const { id, name, adoptedAt } = cluster;
+  if (protectsData(cluster) || adoptedAt === null) return [];
   if (!deps.dataTracker.listInCluster(id).some((record) => isInUse(deps, cluster, record))) return [];
   return [
     {
@@ -20,8 +21,8 @@ export const detectUnprotectedData = (deps: UsedDataDeps, cluster: Cluster): Det
       graceMs: 0,
       cause: 'its services have local data, and a script that puts this data at risk gets only a warning',
       next: mutationStep(
-        'Protect its data',
-        skep.updateCluster(name, { 'protect-data': true }, { cluster: id, protectData: true }),
+        'Protect the cluster, which pins its services to their data',
+        skep.setProtection(cluster, 'FULL'),
       ),
     },
   ];

@@ -34,10 +34,13 @@ export const problemKinds = {
   DATA_LEFT_BEHIND:
     'A task runs on another node than the one with its local volume or bind mount, or without its shared volume.',
   DATA_UNPROTECTED: 'A cluster has local data, and only warns about changes that put it at risk.',
+  UNPINNED_DATA: 'A protected cluster has a service with local data and no pin.',
   STALE_DATA: 'A task runs on the outdated copy of its data that a move left behind.',
   TWO_WRITERS:
     'Several tasks write to the same data: an old task beside its successor, or replicas that had a volume each until a node was decommissioned.',
   PIN_DROPPED: 'A pinned service has lost its constraint, as after `docker stack deploy`.',
+  PIN_NOT_IN_FILE: 'A tool other than Skep deploys a pinned service, and its next deployment drops the pin.',
+  PIN_LABEL_RESTORED: 'The node label of a pin was removed outside Skep, and Skep has put it back.',
   PIN_MISMATCH: 'The node labels of a pin disagree with its record.',
   PIN_HOST_GONE: 'A service is pinned to a host that is no longer in the cluster.',
   TEMPORARY_CHANGE_LEFT: 'A service still has a constraint or replica that a drain or maintenance added.',

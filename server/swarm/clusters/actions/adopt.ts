@@ -13,7 +13,15 @@ import type { ClusterDeps } from '../deps.ts';
 import { findCluster, requireCluster } from '../find.ts';
 import type { ClusterReader } from '../observe/read.ts';
 import { clusterNameSchema } from './init.ts';
-import { setDataProtection, type WarnAboutUnpinned } from './protect-data.ts';
+import type { ServiceProtection } from './protection.ts';
+import {
+  hasRequestedLevel,
+  isConsistentProtection,
+  previewProtection,
+  protectionFields,
+  protectionIssue,
+  setProtection,
+} from './protection.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'managers' | 'scopeOf' | 'clock'> & { read: ClusterReader };
 
@@ -69,19 +77,21 @@ const defineClusterAction = <Input extends { cluster: string }>(
 export const adoptClusterMutation = defineMutation(
   'adoptCluster',
   'cluster:update',
-  clusterInputSchema.extend({
-    name: optional(clusterNameSchema),
-    protectData: optional(z.boolean()),
-    caDigest: optional(z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in hex')),
-  }),
+  clusterInputSchema
+    .extend({
+      name: optional(clusterNameSchema),
+      ...protectionFields,
+      caDigest: optional(z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in hex')),
+    })
+    .refine(isConsistentProtection, protectionIssue),
 );
 
 /** Adopts a cluster that Skep did not create: allows changes to it and pins its CA digest. */
-export const adoptClusterAction = (deps: Deps, warnAboutUnpinned: WarnAboutUnpinned) => ({
+export const adoptClusterAction = (deps: Deps, serviceProtection: ServiceProtection) => ({
   isReachable: ({ cluster }: { cluster: string }) => deps.read.isReachable(cluster),
   ...defineClusterAction(deps, {
     mutation: adoptClusterMutation,
-    validate: async ({ id }, { name, caDigest, protectData }) => {
+    validate: async ({ id }, { name, caDigest, ...input }) => {
       checkName(deps, id, name);
       const { swarm } = await deps.read.fresh(id);
       if (caDigest !== null && caDigest !== swarm.caDigest)
@@ -90,16 +100,18 @@ export const adoptClusterAction = (deps: Deps, warnAboutUnpinned: WarnAboutUnpin
           `the cluster’s CA digest is ${swarm.caDigest}, not the one you gave`,
           'check that this is really your cluster',
         );
-      return { warnings: protectData ? warnAboutUnpinned(requireCluster(deps.clusters, id)) : [] };
+      return {
+        warnings: await previewProtection(serviceProtection, requireCluster(deps.clusters, id), input),
+      };
     },
-    isApplied: ({ adoptedAt, caDigest, swarm, name, protectData }, input) =>
-      adoptedAt !== null &&
-      caDigest === swarm?.caDigest &&
-      name === (input.name ?? name) &&
-      protectData === (input.protectData ?? protectData),
-    work: async (id, { name, protectData }, run) => {
+    isApplied: (cluster, input) =>
+      cluster.adoptedAt !== null &&
+      cluster.caDigest === cluster.swarm?.caDigest &&
+      cluster.name === (input.name ?? cluster.name) &&
+      hasRequestedLevel(cluster, input),
+    work: async (id, { name, ...input }, run) => {
       const { swarm, began } = await deps.read.fresh(id);
-      await setDataProtection(deps.clusters, run, id, protectData);
+      await setProtection(deps.clusters, run, id, input);
       await deps.clusters.change(
         id,
         (before) => ({
@@ -110,6 +122,7 @@ export const adoptClusterAction = (deps: Deps, warnAboutUnpinned: WarnAboutUnpin
         run.operation.id,
       );
       run.observed(began);
+      if (input.protection === 'FULL') await serviceProtection.pinServices(run, id);
     },
   }),
 });

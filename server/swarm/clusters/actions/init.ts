@@ -29,7 +29,7 @@ import type { Cluster } from '../cluster.ts';
 import { findEngineFault } from '../health/host-faults.ts';
 import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
 import type { Clusters } from '../registry.ts';
-import { setDataProtection } from './protect-data.ts';
+import { isConsistentProtection, protectionFields, protectionIssue, setProtection } from './protection.ts';
 import { type InitSettings, validateRepeatedInit } from './repeated-init.ts';
 import {
   canRevealUnlockKey,
@@ -55,14 +55,16 @@ export const swarmInitFields = {
   subnetSize: optional(z.number().int().min(1).max(30)),
 };
 
-const inputSchema = z.object({
-  host: referenceSchema,
-  name: optional(clusterNameSchema),
-  ...joinAddressFields,
-  ...swarmInitFields,
-  autolock: optional(z.boolean()),
-  protectData: optional(z.boolean()),
-});
+const inputSchema = z
+  .object({
+    host: referenceSchema,
+    name: optional(clusterNameSchema),
+    ...joinAddressFields,
+    ...swarmInitFields,
+    autolock: optional(z.boolean()),
+    ...protectionFields,
+  })
+  .refine(isConsistentProtection, protectionIssue);
 
 /** Docker's default: the manager's port on all addresses. */
 export const defaultListenAddr = '0.0.0.0:2377';
@@ -243,7 +245,7 @@ export const initClusterAction = (
     },
     execute: async (
       run,
-      { host: hostId, name, requested: _, existingClusterId, storesKey, protectData, ...args },
+      { host: hostId, name, requested: _, existingClusterId, storesKey, protectData, protection, ...args },
     ) => {
       if (existingClusterId !== undefined)
         return run.forEachTarget(async (target) => markUnchanged(run, target));
@@ -288,7 +290,7 @@ export const initClusterAction = (
                 caDigest: created.caDigest,
               });
             }
-            await setDataProtection(clusters, run, clusterId, protectData);
+            await setProtection(clusters, run, clusterId, { protectData, protection });
             await hosts.change(hostId, { membership: { nodeId, clusterId } }, run.operation.id);
             if (storesKey) await storeNewUnlockKey(deps, run, clusterId, null);
             await waitUntilObserved(

@@ -17,18 +17,18 @@ import {
   type MemberAddresses,
   type SettingDifference,
 } from './member-addresses.ts';
+import type { ProtectionRequest } from './protection.ts';
 import { readWritableCluster, type SpecDeps } from './write-swarm-spec.ts';
 
 /** Null for a setting that the caller left out. It is not compared, because it may have been changed since. */
-export type InitSettings = MemberAddresses & {
-  name: string | null;
-  dataPathPort: number | null;
-  defaultAddrPool: string[] | null;
-  subnetSize: number | null;
-  autolock: boolean | null;
-  /** The plans of 0.4.0 and earlier lack it. */
-  protectData?: boolean | null;
-};
+export type InitSettings = MemberAddresses &
+  ProtectionRequest & {
+    name: string | null;
+    dataPathPort: number | null;
+    defaultAddrPool: string[] | null;
+    subnetSize: number | null;
+    autolock: boolean | null;
+  };
 
 /** `step` changes the setting. Docker cannot change those that have none. */
 type InitDifference = SettingDifference & { step?: NextStep };
@@ -47,9 +47,17 @@ const formatSwitch = (isOn: boolean): string => (isOn ? 'on' : 'off');
 const formatPool = (subnets: readonly string[]): string => subnets.map(normalizeSubnet).join(' and ');
 
 const findSwarmDifferences = (
-  { id: cluster, name: currentName, protectData: isProtected }: Cluster,
+  { id: cluster, name: currentName, protection: level }: Cluster,
   swarm: SwarmObservation,
-  { name, autolock, protectData = null, dataPathPort, defaultAddrPool, subnetSize }: InitSettings,
+  {
+    name,
+    autolock,
+    protectData = null,
+    protection = null,
+    dataPathPort,
+    defaultAddrPool,
+    subnetSize,
+  }: InitSettings,
 ): InitDifference[] => [
   ...compare(
     'name',
@@ -68,15 +76,24 @@ const findSwarmDifferences = (
   ),
   ...compare(
     'data protection',
-    formatSwitch(isProtected),
+    formatSwitch(level !== 'NONE'),
     protectData === null ? null : formatSwitch(protectData),
     mutationStep(
       'Change the data protection',
       skep.updateCluster(
         currentName,
-        { [isProtected ? 'no-protect-data' : 'protect-data']: true },
+        { [protectData ? 'protect-data' : 'no-protect-data']: true },
         { cluster, protectData },
       ),
+    ),
+  ),
+  ...compare(
+    'protection level',
+    level.toLowerCase(),
+    protection?.toLowerCase(),
+    mutationStep(
+      'Change the protection',
+      skep.setProtection({ id: cluster, name: currentName }, protection ?? level),
     ),
   ),
   ...compare('data path port', swarm.dataPathPort || defaultDataPathPort, dataPathPort),

@@ -15,7 +15,15 @@ import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { checkWritable, findCluster, requireCluster } from '../find.ts';
 import { type DesiredSettings, hasSettings, isAutolocked, toSpecValues } from '../settings.ts';
-import { setDataProtection, type WarnAboutUnpinned } from './protect-data.ts';
+import type { ServiceProtection } from './protection.ts';
+import {
+  hasRequestedLevel,
+  isConsistentProtection,
+  previewProtection,
+  protectionFields,
+  protectionIssue,
+  setProtection,
+} from './protection.ts';
 import {
   canRevealUnlockKey,
   newUnlockKeyWarning,
@@ -47,28 +55,30 @@ const externalCaSchema = z
     ...(caCertificate && { CACert: caCertificate }),
   }));
 
-const inputSchema = z.object({
-  cluster: referenceSchema,
-  externalCas: optional(z.array(externalCaSchema).max(20)),
-  autolock: optional(z.boolean()),
-  protectData: optional(z.boolean()),
-  certificateExpirySeconds: optional(
-    integerSchema.min(
-      3_600,
-      'must be at least 3600; Docker accepts no certificate valid for less than an hour',
+const inputSchema = z
+  .object({
+    cluster: referenceSchema,
+    externalCas: optional(z.array(externalCaSchema).max(20)),
+    autolock: optional(z.boolean()),
+    ...protectionFields,
+    certificateExpirySeconds: optional(
+      integerSchema.min(
+        3_600,
+        'must be at least 3600; Docker accepts no certificate valid for less than an hour',
+      ),
     ),
-  ),
-  heartbeatPeriodSeconds: optional(
-    integerSchema
-      .min(0, 'must be 0 or more; 0 is Docker’s default of 5 seconds')
-      // If 0 is sent, the managers keep the old period until the leader changes (swarmkit
-      // manager/dispatcher/dispatcher.go).
-      .transform((seconds) => seconds || defaultHeartbeatSeconds),
-  ),
-  taskHistoryLimit: optional(integerSchema.min(-1, 'must be -1 or more; -1 keeps all tasks')),
-  snapshotInterval: optional(integerSchema.min(1, 'must be at least 1')),
-  keepOldSnapshots: optional(integerSchema.min(0, nonNegativeMessage)),
-});
+    heartbeatPeriodSeconds: optional(
+      integerSchema
+        .min(0, 'must be 0 or more; 0 is Docker’s default of 5 seconds')
+        // If 0 is sent, the managers keep the old period until the leader changes (swarmkit
+        // manager/dispatcher/dispatcher.go).
+        .transform((seconds) => seconds || defaultHeartbeatSeconds),
+    ),
+    taskHistoryLimit: optional(integerSchema.min(-1, 'must be -1 or more; -1 keeps all tasks')),
+    snapshotInterval: optional(integerSchema.min(1, 'must be at least 1')),
+    keepOldSnapshots: optional(integerSchema.min(0, nonNegativeMessage)),
+  })
+  .refine(isConsistentProtection, protectionIssue);
 
 /** Otherwise only Skep's own setting changes, which needs no manager. */
 const changesSwarm = (desired: DesiredSettings, externalCas: unknown): boolean =>
@@ -87,19 +97,19 @@ const noRecoveryWarning = (cluster: string): Warning => {
 
 export const updateClusterMutation = defineMutation('updateCluster', 'cluster:update', inputSchema);
 
-export const updateClusterAction = (deps: UnlockKeyDeps, warnAboutUnpinned: WarnAboutUnpinned) =>
+export const updateClusterAction = (deps: UnlockKeyDeps, serviceProtection: ServiceProtection) =>
   defineAction({
     ...updateClusterMutation,
     traits: { stackAccess: 'none' },
     writes: null,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
-    resolve: async ({ cluster: id, externalCas, protectData, ...desired }, requester) => {
-      if (protectData === null && !changesSwarm(desired, externalCas))
+    resolve: async ({ cluster: id, externalCas, protectData, protection, ...desired }, requester) => {
+      if (protectData === null && protection === null && !changesSwarm(desired, externalCas))
         throw invalidInput('input', 'input has no setting to change', 'set at least one');
       const cluster = findCluster(deps.clusters, id, deps.scopeOf, requester);
       return {
         clusterId: id,
-        plan: { cluster: id, wanted: desired, externalCas, protectData, storesKey: false },
+        plan: { cluster: id, wanted: desired, externalCas, protectData, protection, storesKey: false },
         targets: [{ kind: 'CLUSTER', id, name: cluster.name }],
         locks: [`spec:${id}`],
       };
@@ -107,10 +117,10 @@ export const updateClusterAction = (deps: UnlockKeyDeps, warnAboutUnpinned: Warn
     isReachable: async ({ cluster, wanted, externalCas }) =>
       !changesSwarm(wanted, externalCas) || deps.read.isReachable(cluster),
     validate: async (plan, operation) => {
-      const { cluster: id, wanted: desired, externalCas, protectData } = plan;
+      const { cluster: id, wanted: desired, externalCas } = plan;
       const cluster = requireCluster(deps.clusters, id);
-      const warnings = protectData ? warnAboutUnpinned(cluster) : [];
-      const keepsProtection = cluster.protectData === (protectData ?? cluster.protectData);
+      const warnings = await previewProtection(serviceProtection, cluster, plan);
+      const keepsProtection = hasRequestedLevel(cluster, plan);
       if (!changesSwarm(desired, externalCas)) {
         checkWritable(cluster);
         if (keepsProtection) predictUnchanged(operation, [cluster]);
@@ -125,9 +135,10 @@ export const updateClusterAction = (deps: UnlockKeyDeps, warnAboutUnpinned: Warn
       plan.storesKey = !canRevealUnlockKey(deps, operation, id);
       return { warnings: [...warnings, newUnlockKeyWarning(id, plan.storesKey), noRecoveryWarning(id)] };
     },
-    execute: (run, { cluster: id, wanted: desired, externalCas, protectData, storesKey }) =>
+    execute: (run, { cluster: id, wanted: desired, externalCas, storesKey, ...plan }) =>
       run.forEachTarget(async (target) => {
-        const isProtectionChanged = await setDataProtection(deps.clusters, run, id, protectData);
+        const isProtectionChanged = await setProtection(deps.clusters, run, id, plan);
+        if (plan.protection === 'FULL') await serviceProtection.pinServices(run, id);
         if (!changesSwarm(desired, externalCas)) {
           if (!isProtectionChanged) markUnchanged(run, target);
           return;

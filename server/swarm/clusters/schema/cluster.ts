@@ -2,12 +2,12 @@
 import { builder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
-import { type Cluster, getClusterState, getStaleSince, tokenRoles } from '../cluster.ts';
+import { type Cluster, getClusterState, getStaleSince, protectsData, tokenRoles } from '../cluster.ts';
 import { requireCluster } from '../find.ts';
 import { getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
 import { getReminders } from '../health/reminders.ts';
 import { parseSwarmSettings } from '../settings.ts';
-import { ClusterStateEnum } from './enums.ts';
+import { ClusterStateEnum, ProtectionLevelEnum } from './enums.ts';
 import { JoinTokenRef } from './join-token.ts';
 import { QuorumRef } from './quorum.ts';
 import { ReminderRef } from './reminder.ts';
@@ -47,6 +47,7 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
       'adoptedAt',
       'caDigest',
       'protectData',
+      'protection',
       'counts',
       'spec',
       'settings',
@@ -72,10 +73,12 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
       description: 'SHA-256 of the current root certificate, in hex.',
       resolve: ({ swarm }) => swarm?.caDigest ?? null,
     }),
-    protectData: t.exposeBoolean('protectData', {
+    protectData: t.boolean({
       description:
         'Whether a change that puts the data of a service at risk fails the safety check PROTECTED_DATA.',
+      resolve: protectsData,
     }),
+    protection: t.expose('protection', { type: ProtectionLevelEnum }),
     counts: t.field({ type: CountsRef, resolve: (cluster) => cluster }),
     quorum: t.field({
       type: QuorumRef,

@@ -34,3 +34,17 @@ export const ReminderCodeEnum = builder.enumType('ReminderCode', {
   description: 'More values may be added.',
   values: toEnumValues(reminderCodes),
 });
+
+export const ProtectionLevelEnum = builder.enumType('ProtectionLevel', {
+  description: 'How a cluster protects its services. Each level includes the one before it.',
+  values: {
+    NONE: { description: 'A change that puts data or a service at risk only gets a warning.' },
+    DATA: {
+      description: 'A change that puts the data of a service at risk fails the safety check PROTECTED_DATA.',
+    },
+    FULL: {
+      description:
+        'Skep also pins services to their local data by itself. A change of nodes that stops a service fails the safety check PROTECTED_SERVICE. PROTECTED_DATA also covers removing the current volume of a service, and a Down node that has one.',
+    },
+  } as const,
+});

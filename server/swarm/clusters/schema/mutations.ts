@@ -11,10 +11,12 @@ import { initClusterMutation } from '../actions/init.ts';
 import { rotateCAMutation } from '../actions/rotate-ca.ts';
 import { revealUnlockKeyMutation, rotateUnlockKeyMutation } from '../actions/unlock-key.ts';
 import { updateClusterMutation } from '../actions/update.ts';
+import { ProtectionLevelEnum } from './enums.ts';
 
 const protectDataDescription =
-  'Refuse changes that put the data of a service at risk, with the safety check PROTECTED_DATA.';
-const unpinnedDescription = 'The warning UNPINNED_DATA lists the services that still need a pin.';
+  'True selects the protection level DATA, unless the cluster has FULL. False selects NONE. Prefer `protection`.';
+const protectionDescription =
+  'With FULL, the warning PIN_ADDED lists the services that get a pin, and PIN_FAILED a pin that failed. With DATA or FULL, UNPINNED_DATA lists the services that stay without a pin.';
 
 operationMutation(initClusterMutation, {
   description:
@@ -32,7 +34,8 @@ operationMutation(initClusterMutation, {
       description:
         'Managers need the unlock key after a restart. Default false. To get the key, use revealUnlockKey.',
     }),
-    protectData: t.boolean({ description: `${protectDataDescription} Default false.` }),
+    protection: t.field({ type: ProtectionLevelEnum, description: 'Default NONE.' }),
+    protectData: t.boolean({ description: protectDataDescription }),
     defaultAddrPool: t.stringList({ description: 'Subnets for overlay networks, as CIDRs.' }),
     subnetSize: t.int({ description: 'Prefix length of each overlay network’s subnet.' }),
   }),
@@ -43,7 +46,8 @@ operationMutation(adoptClusterMutation, {
   fields: (t) => ({
     cluster: t.id({ required: true }),
     name: t.string(),
-    protectData: t.boolean({ description: `${protectDataDescription} ${unpinnedDescription}` }),
+    protection: t.field({ type: ProtectionLevelEnum, description: protectionDescription }),
+    protectData: t.boolean({ description: protectDataDescription }),
     caDigest: t.string({ description: 'Expected SHA-256 of the root certificate, in hex.' }),
   }),
 });
@@ -72,7 +76,8 @@ operationMutation(updateClusterMutation, {
   fields: (t) => ({
     cluster: t.id({ required: true }),
     autolock: t.boolean({ description: 'Managers need the unlock key after a restart.' }),
-    protectData: t.boolean({ description: `${protectDataDescription} ${unpinnedDescription}` }),
+    protection: t.field({ type: ProtectionLevelEnum, description: protectionDescription }),
+    protectData: t.boolean({ description: protectDataDescription }),
     certificateExpirySeconds: t.int({
       description:
         'How long a node’s certificate is valid: at least 3600. Docker’s default: 7776000 (90 days).',

@@ -226,10 +226,21 @@ export const validateJoin = async (
       ...warnAboutManagerCount(after, nodes),
     );
   }
+  const effect = await predictNodeEffect(deps, id, nodes, members.filter(needsChange).map(toRejoinedNode));
+  const joins = plan.hosts
+    .filter(
+      ({ host, kept = 'ACTIVE' }) =>
+        joining.some((other) => other.host.id === host) && (availability ?? kept) === 'ACTIVE',
+    )
+    .map(({ host, labels }) => ({
+      hostId: host,
+      role,
+      labels: [...labels, ...deps.listPinLabels(id, host)],
+    }));
   return {
     guards,
     warnings,
     impact: toQuorumImpact(getCurrentQuorum(nodes), after),
-    effect: await predictNodeEffect(deps, id, nodes, members.filter(needsChange).map(toRejoinedNode)),
+    effect: isByInstallCommand ? effect : { ...effect, requested: { ...effect.requested, joins } },
   };
 };

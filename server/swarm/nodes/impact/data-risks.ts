@@ -33,7 +33,14 @@ export const selectAnonymousData = (
 ): AnonymousData[] =>
   (anonymousData?.get(id) ?? [])
     .filter(({ path }) => !isSelectedByLabel(disposable, { Target: path }))
-    .map(({ kind, source, nodeId, hostname, path }) => ({ kind, source, nodeId, hostname, path }));
+    .map(({ kind, source, nodeId, hostname, path, isEmpty }) => ({
+      kind,
+      source,
+      nodeId,
+      hostname,
+      path,
+      ...(isEmpty === null && { isEmpty }),
+    }));
 
 const assessWriters = (model: ClusterModel, displacement: Displacement): DataRisks => {
   const {
@@ -144,7 +151,9 @@ export const warnAboutDroppedData = (
     );
   }
   const copyStep = nextStep('Copy the data to a named volume, and mount that at the same path');
-  const detail = `${isCertain ? 'loses' : 'may lose'} ${formatDroppedData(droppedData)}, because every task gets a new one`;
+  const isUnmeasured = droppedData.every(({ isEmpty }) => isEmpty === null);
+  const doubt = isUnmeasured ? ' (it may be empty, but Skep could not measure it in time)' : '';
+  const detail = `${isCertain ? 'loses' : 'may lose'} ${formatDroppedData(droppedData)}, because every task gets a new one${doubt}`;
   return {
     ...warning,
     message: `${name} ${detail}. ${copyStep.text}. ${suggestLabelInSpec(disposableLabel, paths).text}`,

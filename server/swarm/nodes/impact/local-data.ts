@@ -123,6 +123,8 @@ export const hasPerTaskVolume = (mounts: readonly Mount[], labels: ServiceSpec['
       !isSelectedByLabel(labels?.[disposableLabel], mount),
   );
 
+export const isPerSlot = ({ source }: StorageMount): boolean => source.includes('.Slot');
+
 /** Whether the spec alone shows that the service has local data. `findLocalData` also uses host reports. */
 export const hasLocalData = ({ mounts }: WithMounts): boolean =>
   mounts.some(({ holdsData, isDeclaredShared }) => holdsData && !isDeclaredShared);

@@ -76,8 +76,10 @@ const listNames = (services: readonly NamedService[]): string =>
 export const suggestCopyingData = (services: readonly NamedService[]): NextStep =>
   nextStep(`Copy the data of ${listNames(services)} to the other nodes or to shared storage first`);
 
-export const suggestMaintenance = (nodes: readonly NamedNode[]): NextStep => {
-  const text = 'Use a maintenance, which keeps services with their data';
+export const suggestMaintenance = (
+  nodes: readonly NamedNode[],
+  text = 'Use a maintenance, which keeps services with their data',
+): NextStep => {
   if (nodes.length > maxNamedNodes) return nextStep(text, skep.rollGracefully(['NODES']));
   const references = nodes.map(({ reference }) => reference);
   return mutationStep(

@@ -2,12 +2,11 @@
 // all select from this answer. All functions are pure.
 
 import type { LocalData } from '../../../operations/service-impact.ts';
-import { expandSource, isSharedOn, type StorageMount } from '../../nodes/impact/local-data.ts';
+import { expandSource, isPerSlot, isSharedOn, type StorageMount } from '../../nodes/impact/local-data.ts';
 import type { ImpactService } from '../../nodes/impact/state.ts';
 import { findHomeNode, getReportedSharing, type HomeContext } from './inventory/homes.ts';
 import { type DataRecord, holdsLocalData, isOfMount, isRecordOf } from './inventory/record.ts';
 import { findCurrentCopy } from './inventory/stale-copies.ts';
-import { isPerSlot } from './warnings/find-missed-data.ts';
 
 export type DataUse =
   /** A task is on it. */
@@ -182,6 +181,9 @@ const locateMount = <Task extends DataTask>(
 /** Whether a replica has its data here, or should have. A pin and a way back lead to these places. */
 export const isHome = ({ use }: DataPlace): boolean =>
   use === 'IN_USE' || use === 'AWAITED' || use === 'LEFT_BEHIND';
+
+/** Whether some service, which may have been removed, has its current data here. */
+export const isHomeRecord = ({ role }: DataRecord): boolean => role === 'HOME';
 
 export const isLocal = ({ content }: DataPlace): boolean => content !== 'SHARED';
 

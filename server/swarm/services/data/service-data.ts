@@ -23,16 +23,20 @@ export const listCachedMounts = (service: CachedService, tasks: readonly Task[])
     ? toCachedImpactService(service, tasks).mounts
     : toImpactService(service.id, toSpecChange({ labels: service.labels, mounts: service.mounts })).mounts;
 
-/** @param read only the name if the service was removed. */
+/**
+ * @param read only the name if the service was removed.
+ * @param resources what the hosts have just reported.
+ */
 export const locateServiceData = (
   dataTracker: Pick<DataTracker, 'listInCluster'>,
   { id, nodes }: Pick<Cluster, 'id'> & Pick<HomeContext, 'nodes'>,
   read: ServiceWithSpec | string,
+  resources?: HomeContext['resources'],
 ): DataPlace[] => {
   const records = dataTracker.listInCluster(id);
   if (typeof read === 'string') return locateData(read, { tasks: [], nodes, records });
   const service = { ...toImpactService(read.service.id, read.stored.spec), replicas: read.service.replicas };
-  return locateData(service, { tasks: read.tasks.filter(isDesired), nodes, records });
+  return locateData(service, { tasks: read.tasks.filter(isDesired), nodes, records, resources });
 };
 
 /** Uses only the service's own records, so it is cheap enough to call for every service. */

@@ -167,6 +167,17 @@ export const getServiceKind = ({
   return result;
 };
 
+/** Whether it gets a new task again and again without a request. A scheduler without the label scales it up from 0. */
+export const isScheduled = (read: { service: KindFields; tasks: readonly Task[] }): boolean => {
+  const { service } = read;
+  const { kind } = getServiceKind(read);
+  if (kind === 'periodic') return service.replicas !== 0 || isCronjobEnabled(service);
+  return (
+    kind === 'once' &&
+    (hasSchedulerLabel(service) || (service.mode === 'REPLICATED' && service.replicas === 0))
+  );
+};
+
 /** Whether starting the service again is sure not to repeat a migration or an import. */
 export const isKnownServer = (read: { service: KindFields; tasks: readonly Task[] }, now: Date): boolean => {
   const { kind, isCertain } = getServiceKind(read);

@@ -5,7 +5,7 @@ import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { compareServiceImpacts, type ServiceImpact } from '../../../operations/service-impact.ts';
-import type { TaskEffect } from '../../../operations/task-effect.ts';
+import type { RequestedState, TaskEffect } from '../../../operations/task-effect.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
@@ -61,6 +61,21 @@ const toRollouts = (cluster: Cluster, { current, spec, replacesAll }: SpecChange
   return rollout.count + rollout.tasksStopping > 0 ? [rollout] : [];
 };
 
+const toRequestedService = ({
+  current,
+  spec,
+  replacesAll,
+}: SpecChange): NonNullable<RequestedState['services']> =>
+  current
+    ? [
+        {
+          id: current.id,
+          spec,
+          startsTasks: spec !== null && (replacesAll || countReplicas(current.spec) === 0),
+        },
+      ]
+    : [];
+
 const assessRollouts = async (
   { state, workload }: LocalDataDeps,
   cluster: Cluster,
@@ -101,12 +116,13 @@ export const predictSpecChanges = async (
     .map((service) => withDataFate(service, dataWarnings))
     .sort(compareServiceImpacts);
   const conflicts = await mapInSlices(changes, ({ current, spec }) =>
-    warnAboutPinConflict(cluster, current, spec),
+    warnAboutPinConflict(cluster, current, spec, dataWarnings),
   );
   return {
     analysis: services.length === 0 ? null : { services, unchecked: [] },
     warnings: [...conflicts.flat(), ...dataWarnings, ...(wait ? warnAboutShortDeadline(started, wait) : [])],
     isVerified: true,
+    requested: { services: changes.flatMap(toRequestedService) },
   };
 };
 

@@ -24,15 +24,19 @@ const PinnedHostRef = builder.objectRef<PinnedHost>('PinnedHost').implement({
 });
 
 const ServicePinRef = builder
-  .objectRef<{ hosts: PinnedHost[]; isInEffect: boolean }>('ServicePin')
+  .objectRef<{ hosts: PinnedHost[]; isInEffect: boolean; isAutomatic: boolean }>('ServicePin')
   .implement({
     description: 'Keeps a service on certain hosts, with a node label `skep.pin.*` and a constraint on it.',
-    ...projectionFields({ now: ['hosts', 'isInEffect'] }),
+    ...projectionFields({ now: ['hosts', 'isInEffect', 'isAutomatic'] }),
     fields: (t) => ({
       hosts: t.expose('hosts', { type: [PinnedHostRef] }),
       isInEffect: t.exposeBoolean('isInEffect', {
         description:
           'False if the service lacks the constraint, or a label is missing. A problem then says what to do.',
+      }),
+      isAutomatic: t.exposeBoolean('isAutomatic', {
+        description:
+          'The cluster’s protection has added the pin, and removes it when the service no longer needs local data. `pinService` makes it an ordinary pin.',
       }),
     }),
   });
@@ -56,6 +60,7 @@ builder.objectField(ServiceRef, 'pin', (t) =>
         hosts: pinned
           .map(({ node, ...host }) => ({ ...host, nodeId: node?.id ?? null }))
           .sort((a, b) => (a.name < b.name ? -1 : 1)),
+        isAutomatic: pin.isAutomatic ?? false,
         isInEffect:
           followsPin(service) && pinned.every(({ node }) => !node || hasPinLabel(node, service.name)),
       };
@@ -82,7 +87,7 @@ operationMutation(pinServiceMutation, {
 
 operationMutation(unpinServiceMutation, {
   description:
-    'Removes the pin of a service. Its tasks keep running, but their replacements may start on any node. Safety check LOCAL_DATA: a task waits for the host with its data, and would start without it. During an update, it is refused or warns like pinService.',
+    'Removes the pin of a service. Its tasks keep running, but their replacements may start on any node. A cluster with the protection level FULL remembers this, and does not pin the service again. Safety check LOCAL_DATA: a task waits for the host with its data, and would start without it. During an update, it is refused or warns like pinService.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     service: t.string({ required: true, description: serviceDescription }),

@@ -60,7 +60,7 @@ const swarm: NonNullable<Cluster['swarm']> = {
 };
 const never = { rotatedAt: null, revealedAt: null, seenAt: null };
 const cluster: Cluster = {
-  protectData: false,
+  protection: 'NONE',
   id: 'c',
   name: 'test',
   adoptedAt: start,

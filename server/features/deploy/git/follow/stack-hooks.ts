@@ -8,6 +8,7 @@ import { Failure } from '../../../../platform/failure.ts';
 import { stackSubject, withMessage } from '../../../../platform/finding.ts';
 import { nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
+import { protectsData } from '../../../../swarm/clusters/cluster.ts';
 import type { Clusters } from '../../../../swarm/clusters/registry.ts';
 import type { DeployTransient } from '../../stacks/deploy.ts';
 import type { DeployPlan } from '../../stacks/deployment.ts';
@@ -139,7 +140,7 @@ export const withSyncChecks = (
       if (obstacle) throw obstacle;
       // The shared rule refuses it then, and a requested sync needs the override too.
       const isProtected =
-        deps.clusters.find(source.clusterId)?.protectData &&
+        protectsData(deps.clusters.find(source.clusterId)) &&
         validation.effect.warnings.some(({ dataRisk }) => dataRisk);
       if (!isProtected) assertDataIsSafe(validation);
       return validation;

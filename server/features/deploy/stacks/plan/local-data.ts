@@ -3,6 +3,7 @@
 import type { Warning } from '../../../../operations/operation.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import { requireCluster } from '../../../../swarm/clusters/find.ts';
+import { hasLocalData } from '../../../../swarm/nodes/impact/local-data.ts';
 import { toImpactService } from '../../../../swarm/nodes/impact/state.ts';
 import {
   type LocalDataDeps,
@@ -39,6 +40,7 @@ export const warnOfLeftData = async (
     const hasData =
       anonymousData.has(found?.id ?? '') ||
       (spec !== null && homes.has(found?.id ?? '')) ||
+      (spec !== null && found !== undefined && hasLocalData(toImpactService('', found.spec))) ||
       (spec !== null && toImpactService('', spec).mounts.some(({ holdsData }) => holdsData)) ||
       (spec !== null && withNamedVolumes('', spec).mounts.length > 0);
     if (!hasData || (spec === null && does !== 'REMOVE')) return [];

@@ -1,7 +1,8 @@
 // Keeps each home with the right replica when a service is scaled. Swarm removes any slot when it scales down, and
 // uses the lowest free number when it scales up, so a number alone does not identify a replica.
+
+import { isPerSlot } from '../../../nodes/impact/local-data.ts';
 import { hasNotEnded, isEnding } from '../../../tasks/tasks.ts';
-import { isPerSlot } from '../warnings/find-missed-data.ts';
 import { type DataHome, type HomeContext, isSamePlace, listCurrentPlaces } from './homes.ts';
 
 /** Gives a new slot the home that waits for a replica, and takes the slot from a home that was scaled away. */

@@ -7,7 +7,7 @@ import type { HostResources } from '../../../nodes/impact/local-data.ts';
 import { type ResourceDeps, readHostResources } from '../../../nodes/impact/read-resources.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { toCachedImpactService, toImpactTasks } from '../../impact-state.ts';
-import { restartsAfterSuccess } from '../../kinds/service-kind.ts';
+import { isScheduled, restartsAfterSuccess } from '../../kinds/service-kind.ts';
 import type { CachedService, SwarmState } from '../../state.ts';
 import { assignSlots } from './assign-slots.ts';
 import { hasService, mayReachCopy } from './follow-hosts.ts';
@@ -69,9 +69,10 @@ const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examinati
   const nodeIds = new Set<string>();
   const queried = items.filter(({ service, context, records }) => {
     const unknown = [
-      ...listCurrentPlaces(context).filter(
-        (place) => !records.some((home) => home.isShared !== null && isSamePlace(home, place, nodes)),
-      ),
+      ...[
+        ...listCurrentPlaces(context),
+        ...(context.isScheduled ? findHomesInHistory(context, deps.clock.now()) : []),
+      ].filter((place) => !records.some((home) => home.isShared !== null && isSamePlace(home, place, nodes))),
       ...records.filter(({ move, serviceId }) => move !== null || serviceId !== service.id),
     ];
     for (const { nodeId } of unknown) nodeIds.add(nodeId);
@@ -205,7 +206,14 @@ export const createServiceFollower = (deps: Deps) => {
       return {
         service,
         tasks,
-        context: { service: spec, tasks: counted, nodes: cluster.nodes, resources: new Map(), refilledSlots },
+        context: {
+          service: spec,
+          tasks: counted,
+          nodes: cluster.nodes,
+          resources: new Map(),
+          refilledSlots,
+          isScheduled: isScheduled({ service, tasks }),
+        },
         newTasks: counted.filter((task) =>
           knownIds ? !knownIds.has(task.id) : hasRunSinceGivingUp(task, givenUp),
         ),

@@ -5,7 +5,7 @@ import type { LocalData } from '../../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import { expandSource, type HostResources, isSharedOn } from '../../../nodes/impact/local-data.ts';
 import type { ImpactService } from '../../../nodes/impact/state.ts';
-import { hasNotEnded, isRunning, type Task } from '../../../tasks/tasks.ts';
+import { hasCompleted, hasNotEnded, isRunning, type Task } from '../../../tasks/tasks.ts';
 
 /** A volume or bind source on the node where a slot of a service has used it. */
 export type DataHome = LocalData & {
@@ -33,6 +33,8 @@ export type HomeContext = {
   resources: ReadonlyMap<string, HostResources>;
   /** The number of slots that Docker refills however their tasks end. */
   refilledSlots?: number;
+  /** The service ends by itself and runs again, so a run may be over before any read sees it. */
+  isScheduled?: boolean;
 };
 
 /** Task history older than this is not used, so that an upgrade does not report long-settled moves. */
@@ -124,7 +126,7 @@ const dedupe = (homes: readonly DataHome[]): DataHome[] => [
 export const findHomesInHistory = (context: HomeContext, now: Date): DataHome[] => {
   const homes = new Map<string, DataHome>();
   const recent = context.tasks
-    .filter(hasRun)
+    .filter((task) => hasRun(task) || (context.isScheduled && hasCompleted(task)))
     .filter((task) => isRunning(task) || now.getTime() - Date.parse(task.updatedAt) < maxHistoryMs)
     .sort((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt));
   for (const place of recent.flatMap((task) => listPlaces(context, task)))

@@ -6,6 +6,7 @@ import { createLoop } from '../../../../platform/loop.ts';
 import type { Platform } from '../../../../platform/platform.ts';
 import { startInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
+import { protectsData } from '../../../clusters/cluster.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import type { ResourceDeps } from '../../../nodes/impact/read-resources.ts';
@@ -29,6 +30,8 @@ export type DataTracker = Awaited<ReturnType<typeof createDataTracker>>;
 const minIntervalMs = 200;
 /** After this time, a preview uses the records as they are, and the scan continues in the background. */
 const refreshTimeoutMs = 3_000;
+/** A protected cluster refuses to drop an anonymous volume that may have been filled, so it waits this much longer. */
+const measurementTimeoutMs = 20_000;
 
 export const createDataTracker = async (
   options: ResourceDeps &
@@ -61,6 +64,14 @@ export const createDataTracker = async (
     for (const cluster of listReadableClusters()) await follower.examineCluster(cluster);
   };
 
+  /** The anonymous volumes that were empty, and whose new measurement is overdue, by record id with their scan. */
+  const unmeasured = new Map<string, Promise<void>>();
+  const endsWithin = (work: Promise<void>, ms: number): Promise<boolean> => {
+    const finished = new AbortController();
+    const timeout = clock.delay(clock.workTimeoutMs(ms), finished.signal).then(() => false);
+    return Promise.race([work.then(() => true), timeout]).finally(() => finished.abort());
+  };
+
   /** Reads the volumes of these nodes now. */
   const refresh = async (
     clusterId: string,
@@ -74,9 +85,20 @@ export const createDataTracker = async (
         await exclusively(() => followHosts(deps)).catch(ignoreFailure);
       await startInSlices(nodes, (node) => scanner.scanNode(clusterId, node, shouldMeasure));
     };
-    const finished = new AbortController();
-    const timeout = clock.delay(clock.workTimeoutMs(refreshTimeoutMs), finished.signal);
-    await Promise.race([scan(), timeout]).finally(() => finished.abort());
+    const scanning = scan();
+    if (await endsWithin(scanning, refreshTimeoutMs)) return;
+    const listUnconfirmed = (): DataRecord[] =>
+      nodes
+        .flatMap(({ id }) => (scanner.isMeasuring(id) ? inventory.listOnNode(id) : []))
+        .filter((record) => record.taskId !== null && record.isEmpty === true && shouldMeasure(record));
+    const waitsLonger = protectsData(clusters.find(clusterId)) && listUnconfirmed().length > 0;
+    if (waitsLonger && (await endsWithin(scanning, measurementTimeoutMs))) return;
+    const ids = listUnconfirmed().map(({ id }) => id);
+    for (const id of ids) unmeasured.set(id, scanning);
+    const forget = (): void => {
+      for (const id of ids) if (unmeasured.get(id) === scanning) unmeasured.delete(id);
+    };
+    scanning.then(forget, forget);
   };
 
   /** Returns one record for each volume or folder: that of the last service that used it. */
@@ -93,7 +115,8 @@ export const createDataTracker = async (
   /** Returns the anonymous volumes of running tasks by service id, without the empty ones. */
   const listAnonymousData = (clusterId: string): Map<string, DataRecord[]> => {
     const byService = new Map<string, DataRecord[]>();
-    for (const record of inventory.listInCluster(clusterId)) {
+    for (const stored of inventory.listInCluster(clusterId)) {
+      const record = stored.isEmpty && unmeasured.has(stored.id) ? { ...stored, isEmpty: null } : stored;
       const { serviceId, taskId, isEmpty } = record;
       if (serviceId === null || taskId === null || isEmpty) continue;
       const task = state.tasks(clusterId, serviceId).find(({ id }) => id === taskId);
@@ -129,6 +152,8 @@ export const createDataTracker = async (
       return inventory.listInCluster(clusterId);
     },
     refresh,
+    /** Records the places of the cached tasks now, instead of a moment after they have changed. */
+    followServices: (): Promise<void> => exclusively(followChanges),
     /** Reads the volumes of a node that has just joined, without the time limit of `refresh`. @throws Failure */
     scanNewNode: async (clusterId: string, node: NodeObservation): Promise<void> => {
       await exclusively(() => followHosts(deps)).catch(ignoreFailure);

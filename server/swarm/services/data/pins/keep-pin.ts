@@ -8,6 +8,8 @@ import { applySpecChange } from '../../../../../shared/spec-policy/apply-change.
 import { mutationStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
+import { hasLocalData } from '../../../nodes/impact/local-data.ts';
+import { toImpactService } from '../../../nodes/impact/state.ts';
 import { predictSpec } from '../../moved-tasks.ts';
 import { readServiceOptions, type ServiceOptionsInput, toSpecChange } from '../../options.ts';
 import type { SettableFields } from '../../swarm-service.ts';
@@ -58,7 +60,7 @@ export const assertEditKeepsPin = (name: string, current: Json, from: Json, spec
 
 /**
  * Returns the spec of a new service with the pin of its name. Without a record, the constraint of an exported file
- * stays only if a node has its label.
+ * stays only if a node has its label. An automatic pin does not pass to a service without local data.
  */
 export const withStoredPin = (
   { pins, clusters }: { pins: Pick<PinStore, 'find'>; clusters: Pick<Clusters, 'find'> },
@@ -67,7 +69,8 @@ export const withStoredPin = (
 ): ServiceSpec => {
   const name = spec.Name ?? '';
   const pin = pins.find(clusterId, name);
-  if (pin) return withPin(spec, pin.hostIds.length);
+  if (pin && (!pin.isAutomatic || hasLocalData(toImpactService('', spec))))
+    return withPin(spec, pin.hostIds.length);
   const nodes = hasPin(spec) ? [...(clusters.find(clusterId)?.nodes.values() ?? [])] : [];
   return nodes.some((node) => hasPinLabel(node, name)) ? spec : removePin(spec);
 };

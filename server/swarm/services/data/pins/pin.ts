@@ -105,7 +105,8 @@ export const pinServiceAction = (deps: PinDeps) => {
       const result = await validatePin(deps, subject, plan.hostIds);
       plan.lostNodeIds = listLostNodeIds(deps, subject);
       const { isUnchanged, warnings } = checkPinWrites(deps, operation.actor, subject, plan.hostIds);
-      plan.isUnchanged = isUnchanged;
+      // A pin that a user has asked for no longer ends by itself.
+      plan.isUnchanged = isUnchanged && !deps.pins.find(clusterId, name)?.isAutomatic;
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
       return { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
     },
@@ -114,7 +115,13 @@ export const pinServiceAction = (deps: PinDeps) => {
         const { clusterId, name, hostIds } = plan;
         if (plan.isUnchanged) return markUnchanged(run, target);
         const before = await readTarget(deps, plan, target);
-        await deps.pins.save({ clusterId, serviceName: name, hostIds });
+        await deps.pins.save({
+          clusterId,
+          serviceName: name,
+          hostIds,
+          isAutomatic: false,
+          labelRestoredAt: undefined,
+        });
         recordPinChange(run, target, plan, listHostNames(deps, hostIds));
         // The caller has overridden the check for this data, and no task can ever return to it.
         for (const nodeId of plan.lostNodeIds) await deps.dataTracker.giveUpData(nodeId, [name]);

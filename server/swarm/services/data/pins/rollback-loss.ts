@@ -6,6 +6,7 @@ import { Failure } from '../../../../platform/failure.ts';
 import { withMessage } from '../../../../platform/finding.ts';
 import { nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
+import { disposableLabel, sharedVolumesLabel } from '../../../nodes/impact/local-data.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { isSameUserSpec, withoutForceUpdate } from '../../../versions/service-state.ts';
 import type { ServiceRead } from '../../read.ts';
@@ -46,11 +47,14 @@ export const findOpenUpdate = (observed: ObservedService): Failure | null => {
     : null;
 };
 
-/** Neither a restart nor a change of the replicas is a release. */
-const toRelease = (spec: ServiceSpec): ServiceSpec => ({ ...withoutForceUpdate(spec), Mode: {} });
+/** Neither a restart nor a change of the replicas or of the labels for data is a release. */
+const toRelease = (spec: ServiceSpec): ServiceSpec => {
+  const { [disposableLabel]: _disposable, [sharedVolumesLabel]: _shared, ...Labels } = spec.Labels ?? {};
+  return { ...withoutForceUpdate(spec), Labels, Mode: {} };
+};
 
 /** Whether a write would replace the release to which `docker service rollback` returns. */
-const replacesPreviousRelease = ({
+export const replacesPreviousRelease = ({
   spec,
   previous,
 }: {

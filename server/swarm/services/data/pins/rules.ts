@@ -9,13 +9,13 @@ import { Failure, remedyFromSteps } from '../../../../platform/failure.ts';
 import { type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
+import { isPerSlot } from '../../../nodes/impact/local-data.ts';
 import { toImpactService } from '../../../nodes/impact/state.ts';
 import { matchesConstraint } from '../../../tasks/constraints.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { getServiceKind } from '../../kinds/service-kind.ts';
 import { toSpecChange } from '../../options.ts';
 import { parseSettableFields, type SettableFields } from '../../swarm-service.ts';
-import { isPerSlot } from '../warnings/find-missed-data.ts';
 import type { PinStore } from './store.ts';
 
 export const refusePin = (message: string, ...steps: NextStep[]): Failure =>

@@ -4,20 +4,38 @@ import type { Transaction } from '../../../../platform/database/database.ts';
 import type { Platform } from '../../../../platform/platform.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 
+type PinDetails = {
+  /** The cluster's protection has added the pin, and removes it when the service no longer needs it. */
+  isAutomatic?: boolean | undefined;
+  /**
+   * Set if a tool other than Skep deploys the service, so that its file may name the label. While the service has
+   * `serviceVersion`, the last change of its spec was Skep's pin, so the file is known to lack the constraint.
+   */
+  outsideSpec?: { serviceVersion: number; hasDroppedPin: boolean } | undefined;
+  /** When the protection last put back a label that had vanished, in ISO 8601. */
+  labelRestoredAt?: string | undefined;
+};
+
 /** A pin belongs to the name, so it outlasts the removal of its service. */
-export type ServicePin = { clusterId: string; serviceName: string; hostIds: readonly string[] };
+export type ServicePin = PinDetails & { clusterId: string; serviceName: string; hostIds: readonly string[] };
+
+/** An opt-out has no hosts. It records that a user has unpinned the service, so that Skep does not pin it again. */
+type PinRecord = ServicePin & { isOptOut?: boolean };
 
 export type PinStore = {
   /** Ignores the case of the name, as Swarm does. */
   find(clusterId: string, serviceName: string): ServicePin | null;
   list(clusterId: string): ServicePin[];
-  /** Adds or replaces a pin. One without hosts is removed. */
-  save(pin: ServicePin): Promise<void>;
+  hasOptOut(clusterId: string, serviceName: string): boolean;
+  /** Returns the names of the services, in lower case. */
+  listOptOuts(clusterId: string): string[];
+  /** Adds or replaces a pin, and keeps the details that it leaves out. One without hosts is removed, unless it is an opt-out. */
+  save(pin: PinRecord): Promise<void>;
   /**
    * Like `save`, in the caller's transaction.
    * @returns a function that updates the cache. Call it in `onCommit`.
    */
-  saveInTransaction(tx: Transaction, pin: ServicePin): Promise<() => void>;
+  saveInTransaction(tx: Transaction, pin: PinRecord): Promise<() => void>;
   /** @returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
 };
@@ -31,21 +49,41 @@ export const createPinStore = async ({
   clusters: Pick<Clusters, 'find' | 'onForgotten'>;
   hosts: Pick<Hosts, 'find' | 'onRemove'>;
 }): Promise<PinStore> => {
-  const pins = new Map<string, ServicePin>();
+  const records = new Map<string, PinRecord>();
   const listeners = new Set<() => void>();
   const toKey = (clusterId: string, serviceName: string): string =>
     `${clusterId} ${serviceName.toLowerCase()}`;
-  for (const { clusterId, serviceName, hostIdsJson } of await db.read.servicePin.findMany())
-    pins.set(toKey(clusterId, serviceName), { clusterId, serviceName, hostIds: JSON.parse(hostIdsJson) });
+  for (const { hostIdsJson, detailsJson, ...key } of await db.read.servicePin.findMany())
+    records.set(toKey(key.clusterId, key.serviceName), {
+      ...JSON.parse(detailsJson ?? '{}'),
+      ...key,
+      hostIds: JSON.parse(hostIdsJson),
+    });
+  const find: PinStore['find'] = (clusterId, serviceName) => {
+    const record = records.get(toKey(clusterId, serviceName));
+    return record && !record.isOptOut ? record : null;
+  };
+  const listRecords = (clusterId: string): PinRecord[] =>
+    [...records.values()].filter((record) => record.clusterId === clusterId);
 
-  const saveInTransaction: PinStore['saveInTransaction'] = async (tx, { clusterId, hostIds, ...pin }) => {
-    const serviceName = pin.serviceName.toLowerCase();
+  const saveInTransaction: PinStore['saveInTransaction'] = async (tx, pin) => {
+    const earlier = pin.isOptOut ? null : find(pin.clusterId, pin.serviceName);
+    const record = { ...earlier, ...pin, serviceName: pin.serviceName.toLowerCase() };
+    const { clusterId, serviceName, hostIds, ...details } = record;
+    const exists = hostIds.length > 0 || pin.isOptOut;
     await tx.servicePin.deleteMany({ where: { clusterId, serviceName } });
-    if (hostIds.length > 0)
-      await tx.servicePin.create({ data: { clusterId, serviceName, hostIdsJson: JSON.stringify(hostIds) } });
+    if (exists)
+      await tx.servicePin.create({
+        data: {
+          clusterId,
+          serviceName,
+          hostIdsJson: JSON.stringify(hostIds),
+          detailsJson: JSON.stringify(details),
+        },
+      });
     return () => {
-      if (hostIds.length > 0) pins.set(toKey(clusterId, serviceName), { clusterId, serviceName, hostIds });
-      else pins.delete(toKey(clusterId, serviceName));
+      if (exists) records.set(toKey(clusterId, serviceName), record);
+      else records.delete(toKey(clusterId, serviceName));
       for (const listener of listeners) listener();
     };
   };
@@ -56,14 +94,18 @@ export const createPinStore = async ({
   const listKnownHostIds = ({ clusterId, hostIds }: ServicePin): string[] =>
     clusters.find(clusterId) ? hostIds.filter((id) => hosts.find(id)) : [];
   const listOutdated = (): ServicePin[] =>
-    [...pins.values()].filter((pin) => listKnownHostIds(pin).length < pin.hostIds.length);
+    [...records.values()].filter(
+      (pin) => !clusters.find(pin.clusterId) || listKnownHostIds(pin).length < pin.hostIds.length,
+    );
   /** The service keeps its constraint, so it waits instead of starting without its data. */
   const dropForgotten = async (): Promise<void> => {
     if (listOutdated().length === 0) return;
     const write = async (tx: Transaction): Promise<(() => void)[]> => {
       const updates: (() => void)[] = [];
       for (const pin of listOutdated())
-        updates.push(await saveInTransaction(tx, { ...pin, hostIds: listKnownHostIds(pin) }));
+        updates.push(
+          await saveInTransaction(tx, { ...pin, hostIds: listKnownHostIds(pin), isOptOut: false }),
+        );
       return updates;
     };
     await db.write(write, runAll).catch((err) => log.error({ err }, 'forgotten hosts stay in their pins'));
@@ -73,8 +115,11 @@ export const createPinStore = async ({
   hosts.onRemove(() => void dropForgotten());
 
   return {
-    find: (clusterId, serviceName) => pins.get(toKey(clusterId, serviceName)) ?? null,
-    list: (clusterId) => [...pins.values()].filter((pin) => pin.clusterId === clusterId),
+    find,
+    list: (clusterId) => listRecords(clusterId).filter(({ isOptOut }) => !isOptOut),
+    hasOptOut: (clusterId, serviceName) => records.get(toKey(clusterId, serviceName))?.isOptOut ?? false,
+    listOptOuts: (clusterId) =>
+      listRecords(clusterId).flatMap(({ isOptOut, serviceName }) => (isOptOut ? serviceName : [])),
     save: async (pin) => {
       await db.write(
         (tx) => saveInTransaction(tx, pin),

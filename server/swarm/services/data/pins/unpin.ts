@@ -9,7 +9,8 @@ import { markUnchanged, predictUnchanged } from '../../../../operations/unchange
 import { nextStep } from '../../../../platform/next-step.ts';
 import { referenceSchema } from '../../../../platform/reference-schema.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
-import { findWritableCluster, getWritableCluster } from '../../../clusters/find.ts';
+import { findWritableCluster, getWritableCluster, requireCluster } from '../../../clusters/find.ts';
+import { toImpactService } from '../../../nodes/impact/state.ts';
 import { predictSpecChanges } from '../../plan/service-effect.ts';
 import { applyPinToSpec, checkPinWrites, readTarget, recordPinChange } from './apply-pin.ts';
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
@@ -23,6 +24,12 @@ export const unpinServiceMutation = defineMutation(
   z.object({ cluster: referenceSchema, service: referenceSchema }),
   ['node:label'],
 );
+
+/** Whether Skep would pin the service again unless it remembers the unpin. */
+const optsOut = ({ cluster, read }: PinSubject): boolean =>
+  cluster.protection === 'FULL' &&
+  read !== null &&
+  toImpactService(read.service.id, read.stored.spec).mounts.some(({ holdsData }) => holdsData);
 
 /** A task that waits for its host starts elsewhere at once, which is a safety check. Any other may do so later. */
 const validateUnpin = async (deps: PinDeps, subject: PinSubject): Promise<ValidationWithEffect> => {
@@ -103,7 +110,7 @@ export const unpinServiceAction = (deps: PinDeps) =>
       const subject = { cluster: getWritableCluster(deps, clusterId), name, read };
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
       const { isUnchanged, warnings } = checkPinWrites(deps, operation.actor, subject, []);
-      plan.isUnchanged = isUnchanged;
+      plan.isUnchanged = isUnchanged && (!optsOut(subject) || deps.pins.hasOptOut(clusterId, name));
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
       const result = await validateUnpin(deps, subject);
       return { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
@@ -115,7 +122,8 @@ export const unpinServiceAction = (deps: PinDeps) =>
         const read = await readTarget(deps, plan, target);
         // With the labels first, Swarm would stop the tasks.
         if (read) await applyPinToSpec(deps, run, clusterId, read, 0);
-        await deps.pins.save({ clusterId, serviceName: name, hostIds: [] });
+        const isOptOut = optsOut({ cluster: requireCluster(deps.clusters, clusterId), name, read });
+        await deps.pins.save({ clusterId, serviceName: name, hostIds: [], isOptOut });
         recordPinChange(run, target, plan, []);
         await writePinLabels(deps, run, clusterId, name);
       }),

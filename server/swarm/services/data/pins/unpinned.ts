@@ -4,10 +4,12 @@ import { formatNames } from '../../../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
+import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import { disposableLabel, formatAnonymousData, hasLocalData } from '../../../nodes/impact/local-data.ts';
 import { suggestDisposable, suggestKeepingWithData } from '../../../nodes/impact/remedies.ts';
+import { toNodeReference } from '../../../nodes/node-reference.ts';
 import type { SavedCredentials } from '../../../registries/saved.ts';
-import { matchesConstraint, parseConstraint } from '../../../tasks/constraints.ts';
+import { matchesAllConstraints, matchesConstraint, parseConstraint } from '../../../tasks/constraints.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { getServiceKind } from '../../kinds/service-kind.ts';
 import { listTasksWithOlderCredentials } from '../../moved-tasks.ts';
@@ -18,6 +20,7 @@ import { type DataPlace, isHome, isLocal } from '../locate-data.ts';
 import { listCachedMounts, locateCachedData } from '../service-data.ts';
 import { findOpenUpdate } from './rollback-loss.ts';
 import { findPinObstacle } from './rules.ts';
+import { findSeparatedSharer } from './volume-sharers.ts';
 
 export const pinSkipReasons = {
   DISPOSABLE: { description: 'All of its local data is marked as disposable.' },
@@ -30,6 +33,8 @@ export const pinSkipReasons = {
 
 export type UnpinnedService = {
   service: CachedService;
+  /** The homes of its local data. */
+  places: readonly DataPlace[];
   skipReason: keyof typeof pinSkipReasons | null;
   /** Whether Docker could start the service without data that it needs. */
   isAtRisk: boolean;
@@ -56,8 +61,24 @@ const namesOneNode = ({ nodes }: Cluster, text: string): boolean => {
   return constraint?.isEqual === true && /^node\.(?:id|hostname)$/i.test(constraint.key);
 };
 
+/** Returns the step that ties a service to the nodes with its data, if it cannot have a pin. */
+export const suggestConstraint = (
+  { nodes }: Cluster,
+  { name, mode, constraints }: CachedService,
+  homes: readonly NodeObservation[],
+): NextStep => {
+  const [home, other] = homes;
+  if (!home || other || mode !== 'REPLICATED' || !matchesAllConstraints(constraints, home))
+    return nextStep(`Add a constraint that keeps ${name} on the nodes with its data`);
+  const isUnique = toNodeReference(home, nodes) === home.hostname;
+  return nextStep(
+    `Add a constraint that keeps ${name} on ${home.hostname}, also to its stack file. A service that ends by itself may then run once`,
+    skep.addConstraint(name, isUnique ? `node.hostname==${home.hostname}` : `node.id==${home.id}`),
+  );
+};
+
 const assess = (
-  { registries }: UnpinnedDeps,
+  deps: UnpinnedDeps,
   cluster: Cluster,
   read: { service: CachedService; tasks: Task[] },
   places: readonly DataPlace[],
@@ -66,6 +87,7 @@ const assess = (
   const { name, image, labels, replicas } = service;
   const toResult = (skipReason: UnpinnedService['skipReason'], detail: string, ...nextSteps: NextStep[]) => ({
     service,
+    places,
     skipReason,
     isAtRisk: skipReason !== 'TIED_TO_NODE' && places.length > 0,
     message: `${name} ${detail}`,
@@ -85,7 +107,7 @@ const assess = (
   const keepStep =
     isLocated && !obstacle
       ? mutationStep(`Pin ${name} anyway`, skep.pinService(name))
-      : nextStep(`Add a constraint that keeps ${name} on the nodes with its data`);
+      : suggestConstraint(cluster, service, isLocated ? nodes : []);
   const { kind } = getServiceKind(read);
   if (kind !== 'server')
     return toResult('PERIODIC', kind === 'once' ? 'is a one-time service' : 'is periodic', keepStep);
@@ -104,6 +126,17 @@ const assess = (
       `cannot be pinned: ${obstacle.message}`,
       ...(obstacle.details.nextSteps ?? [keepStep]),
     );
+  const sharer = findSeparatedSharer(deps, cluster, service.id, places);
+  if (sharer)
+    return toResult(
+      'NOT_PINNABLE',
+      `has the volume ${sharer.copy.source} on ${nodes[0]?.hostname}, but ${sharer.name} uses a volume of that name on ${sharer.copy.hostname}`,
+      mutationStep(`If each service needs only its own copy, pin ${name} where it is`, skep.pinService(name)),
+      nextStep(
+        'If they must share the data, pin both to the host with the copy that you want to keep',
+        skep.pinService(name, ['HOST']),
+      ),
+    );
   const openUpdate = findOpenUpdate(read);
   if (openUpdate) {
     const step = nextStep(
@@ -113,7 +146,7 @@ const assess = (
     return toResult('WOULD_RESTART', `cannot be pinned yet: ${openUpdate.message}`, step);
   }
   const stored = { spec: toSpecChange({ image, labels }) };
-  if (listTasksWithOlderCredentials({ ...read, stored }, registries.list(cluster.id)).length > 0)
+  if (listTasksWithOlderCredentials({ ...read, stored }, deps.registries.list(cluster.id)).length > 0)
     return toResult('WOULD_RESTART', 'may restart, because its registry credentials were renewed', keepStep);
   return toResult(null, `has data on ${nodes[0]?.hostname} and no pin`, suggestKeepingWithData(name));
 };
@@ -133,7 +166,7 @@ export const findUnpinnedData = (
   const labels = service.labels.filter(({ key }) => key !== disposableLabel);
   if (!hasLocalData({ mounts: listCachedMounts({ ...service, labels }, tasks) })) return null;
   const message = `${service.name} has only disposable data`;
-  return { service, skipReason: 'DISPOSABLE', isAtRisk: false, message, nextSteps: [] };
+  return { service, places: [], skipReason: 'DISPOSABLE', isAtRisk: false, message, nextSteps: [] };
 };
 
 /** A pin cannot keep an anonymous volume, but it is still useful for the service's other data. */
@@ -152,7 +185,7 @@ export const noteAnonymousData = (
   if (volumes.length === 0) return unpinned;
   const message = `${name} ${followsPin(service) ? 'is already pinned' : 'has no data that a pin can keep'}`;
   return {
-    ...(unpinned ?? { service, skipReason: 'NOT_PINNABLE', message, nextSteps: [] }),
+    ...(unpinned ?? { service, places: [], skipReason: 'NOT_PINNABLE', message, nextSteps: [] }),
     isAtRisk: true,
     note: `${name} loses its ${formatNames(volumes.map(formatAnonymousData), 3)} with every new task, also with a pin. Copy that data to a named volume, and mount the volume at the same path`,
   };

@@ -7,9 +7,11 @@ import { isDataGuard, mergeGuards, overridesProtection } from '../../../../opera
 import type { Writes } from '../../../../operations/writes.ts';
 import { formatSubject, pickFindingDetails } from '../../../../platform/finding.ts';
 import { formatNextStep } from '../../../../platform/next-step.ts';
+import { protectsData } from '../../../clusters/cluster.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import type { DataRecord } from '../inventory/record.ts';
 import { findDataRisks } from './find-data-risks.ts';
+import { listLineage } from './open-requests.ts';
 import type { UsedDataDeps } from './used-data.ts';
 
 type Deps = UsedDataDeps & { clusters: Clusters; operations: () => Pick<Operations, 'listOpen'> };
@@ -37,16 +39,12 @@ const mayBeAffected = ({ traits }: Operation, { nodes }: Writes, { nodeId, hostI
   nodes.activates === true ||
   nodes.targets.some(({ id }) => id === nodeId || id === hostId);
 
-/** It must be the last rule, because the others can declare risks too. */
+/** It must come after the rules that declare risks. */
 export const createProtectedDataRule = (deps: Deps): Rule => ({
   validate: async (operation, writes, { guards = [], warnings = [], effect }) => {
     const cluster = deps.clusters.find(operation.clusterId ?? '');
-    if (!cluster?.protectData) return {};
-    const parents = deps
-      .operations()
-      .listOpen()
-      .filter(({ id }) => id === operation.parentId);
-    const lineage = [operation, ...parents];
+    if (!cluster || !protectsData(cluster)) return {};
+    const lineage = listLineage(deps.operations().listOpen(), operation);
     if (lineage.some(({ traits }) => traits?.checksDataItself)) return {};
 
     const { known, unchecked } = findDataRisks(

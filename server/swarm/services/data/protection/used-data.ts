@@ -6,6 +6,7 @@ import { hasService } from '../inventory/follow-hosts.ts';
 import { type DataRecord, holdsLocalData } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import { isHome } from '../locate-data.ts';
+import type { PinStore } from '../pins/store.ts';
 import { locateCachedData } from '../service-data.ts';
 
 export type UsedDataDeps = { state: SwarmState; dataTracker: DataTracker };
@@ -22,4 +23,17 @@ export const isInUse = (deps: UsedDataDeps, cluster: Cluster, record: DataRecord
   // A global service or a job can return to a node without being scaled.
   if (place.use === 'SCALED_AWAY') return service.mode !== 'REPLICATED';
   return isHome(place) || place.use === 'SUBSTITUTE';
+};
+
+/** Like `isInUse`, and also true for the data that a pin keeps for a removed service. */
+export const isCurrentData = (
+  deps: UsedDataDeps & { pins: PinStore },
+  cluster: Cluster,
+  record: DataRecord,
+): boolean => {
+  if (hasService(deps.state, record)) return isInUse(deps, cluster, record);
+  const pin = deps.pins.find(cluster.id, record.serviceName ?? '');
+  return (
+    record.role === 'HOME' && holdsLocalData(record) && (pin?.hostIds.includes(record.hostId ?? '') ?? false)
+  );
 };

@@ -10,6 +10,7 @@ import { formatNextStep, type NextStep, nextStep } from '../../../../platform/ne
 import { skep } from '../../../../platform/steps/skep.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
+import { protectsData } from '../../../clusters/cluster.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import { type ClusterModel, isSchedulable } from '../../../nodes/impact/cluster-model.ts';
@@ -77,7 +78,7 @@ export const warnAboutEmptyStarts = async (
   const likelyPredecessors = findLikelyPredecessors(deps.hosts, cluster.id);
   const findEmptyStarts = createEmptyStartFinder(deps, cluster);
   const starts = new Map<string, EmptyStart & { advice: DataAdvice }>();
-  const hasProtectedData = cluster.protectData && deps.dataTracker.listHomes(cluster.id).size > 0;
+  const hasProtectedData = protectsData(cluster) && deps.dataTracker.listHomes(cluster.id).size > 0;
   const unchecked: Warning[] = [];
   await mapInSlices(arrivals, ({ host, node }) => {
     const old = likelyPredecessors.get(host.id);

@@ -1,8 +1,9 @@
 // Finds the data from which new tasks may start away, if no running task leads to it. All functions are pure.
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
-import { expandSource, type StorageMount } from '../../../nodes/impact/local-data.ts';
+import { expandSource, isPerSlot, type StorageMount } from '../../../nodes/impact/local-data.ts';
 import type { ImpactService, ImpactTask } from '../../../nodes/impact/state.ts';
 import { type DataRecord, holdsLocalData } from '../inventory/record.ts';
+import { isHome, isHomeRecord, locateData } from '../locate-data.ts';
 
 export type MountStart = {
   service: ImpactService;
@@ -14,8 +15,6 @@ export type MountStart = {
 
 /** `isCertain` means that no new task can get this data. */
 export type MissedData = { record: DataRecord; isCertain: boolean };
-
-export const isPerSlot = ({ source }: StorageMount): boolean => source.includes('.Slot');
 
 /** Swarm gives new tasks the lowest free slots. */
 const listNewSlots = ({ replicas, tasks }: MountStart): number[] => {
@@ -37,16 +36,14 @@ const selectData = (
   { service, mount, tasks, replicas }: MountStart,
   records: readonly DataRecord[],
 ): DataRecord[] => {
-  const homes = records.filter(({ role }) => role === 'HOME');
-  const own = homes.filter(
-    ({ serviceId, serviceName }) => serviceId === service.id || serviceName === service.name,
-  );
-  // The homes of replicas that were scaled away count only if the others are too few.
-  const assigned = own.filter(({ slot }) => slot !== null);
-  if (assigned.length >= replicas) return assigned;
+  // Without tasks, the places are those where the replicas expect their data.
+  const own = locateData({ ...service, mounts: [mount], replicas }, { tasks: [], nodes: new Map(), records })
+    .filter(isHome)
+    .flatMap(({ record }) => record ?? []);
   // A folder may exist on nodes where no service has used it, and further replicas are expected to start empty.
   if (own.length > 0 || mount.kind === 'BIND' || (tasks.length > 0 && !isPerSlot(mount))) return own;
-  return homes.length > 0 ? homes : [...records];
+  const current = records.filter(isHomeRecord);
+  return current.length > 0 ? current : [...records];
 };
 
 /** @param candidates the nodes that can take a new task. */

@@ -28,10 +28,12 @@ import { matchesAllConstraints } from '../../../tasks/constraints.ts';
 import { getCachedImpactState, toImpactTasks } from '../../impact-state.ts';
 import type { ServiceRead } from '../../read.ts';
 import type { SwarmState } from '../../state.ts';
-import { type DataHome, findHomeNode } from '../inventory/homes.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
+import type { DataPlace } from '../locate-data.ts';
+import { isHome } from '../locate-data.ts';
 import { advisePin } from '../pins/advice.ts';
 import { listOccupiedNodeIds } from '../pins/data-places.ts';
+import { locateServiceData } from '../service-data.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';
 import { warnAboutSplitVolumes } from './split-volume-warnings.ts';
 import { warnAboutStaleCopies } from './stale-warnings.ts';
@@ -43,7 +45,7 @@ import {
   toSpecAdvice,
   warnAboutStarts,
 } from './start-warnings.ts';
-import { findSourceAt, warnAboutChangedPaths, warnAboutUnmounts } from './unmount-warnings.ts';
+import { findSourceAt, warnAboutMountChanges } from './unmount-warnings.ts';
 
 export type LocalDataDeps = {
   state: SwarmState;
@@ -67,11 +69,11 @@ export const toServiceWithData = (id: string, before: Json, after: Json): Impact
 const warnOfReturn = (
   cluster: Cluster,
   service: ImpactService,
-  homes: readonly DataHome[],
+  homes: readonly DataPlace[],
 ): Warning | null => {
   const leftBehind = homes.filter(({ move }) => move !== null);
   if (leftBehind.length === 0) return null;
-  const homeNodes = new Set(homes.map((home) => findHomeNode(cluster, home)));
+  const homeNodes = new Set(homes.map(({ nodeId }) => cluster.nodes.get(nodeId)));
   const allowed = [...cluster.nodes.values()].filter((node) =>
     matchesAllConstraints(service.constraints, node),
   );
@@ -148,13 +150,13 @@ const warnAboutReplacements = async (
   const model = await buildClusterModel({ ...cached, services, tasks, resources, anonymousData });
   const impacts: ServiceImpact[] = [];
   const returns: Warning[] = [];
-  for (const { service, spec, replacesAll } of updates) {
+  for (const { read, service, spec, replacesAll } of updates) {
     const analysis = await analyzeChange(model, { kind: 'REPLACE', service, replacesAll });
     for (const data of analysis.services.flatMap(({ droppedData = [] }) => droppedData))
       data.replacedBy = findSourceAt(spec, data.path);
     const warning =
       analysis.services.some(({ fate }) => fate === 'LEAVES_DATA') &&
-      warnOfReturn(cluster, service, dataTracker.listHomes(cluster.id).get(service.id) ?? []);
+      warnOfReturn(cluster, service, locateServiceData(dataTracker, cluster, read).filter(isHome));
     // Nothing may block the way back to the data.
     if (warning) returns.push(warning, ...warnAboutDataRisks(analysis.services).map(withoutDataRisk));
     else impacts.push(...analysis.services);
@@ -212,10 +214,11 @@ export const warnAboutServiceData = async (
   formatAdvice = formatCommandAdvice,
 ): Promise<Warning[]> => {
   const stopping = changes.filter((change) => mayReplaceTasks(change) || removesTasks(change));
-  const [starts, scaleUps, splitVolumes] = await Promise.all([
+  const [starts, scaleUps, splitVolumes, unmounts] = await Promise.all([
     warnAboutStarts(deps.dataTracker, cluster, changes, formatAdvice),
     Promise.all(changes.map((change) => warnAboutScaleUp(deps.workload, cluster, change))),
     warnAboutSplitVolumes(deps.workload, cluster, changes),
+    Promise.all(changes.map((change) => warnAboutMountChanges(deps, cluster, change))),
     deps.dataTracker.refreshTasks(
       cluster,
       stopping.flatMap(({ read }) => read?.tasks ?? []),
@@ -225,8 +228,7 @@ export const warnAboutServiceData = async (
   const isDistinct = ({ code, target, dataRisk }: Warning): boolean =>
     !stale.some((other) => other.code === code && other.target === target && (other.dataRisk || !dataRisk));
   return [
-    ...changes.flatMap((change) => warnAboutUnmounts(deps.dataTracker, cluster.id, change)),
-    ...changes.flatMap((change) => warnAboutChangedPaths(deps.dataTracker, cluster.id, change)),
+    ...unmounts.flat(),
     ...stale,
     ...starts.filter(isDistinct),
     ...scaleUps.flat(),

@@ -17,6 +17,7 @@ import { toImpactTasks } from '../../impact-state.ts';
 import type { ServiceRead } from '../../read.ts';
 import type { DataRecord } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
+import { isHomeRecord } from '../locate-data.ts';
 import { findFilledVolumes, suggestAcceptingCopy } from '../manual-copy.ts';
 import { advisePin } from '../pins/advice.ts';
 import { findMissedData, type MountStart } from './find-missed-data.ts';
@@ -126,7 +127,7 @@ export const warnAboutStarts = async (
         : { ...advice, ...(!read && { giveUp: suggestLabelInSpec(disposableLabel) }) },
     );
     // A new service may only share the name of a volume that nothing uses.
-    const isUnused = read === null && localData.every(({ role }) => role !== 'HOME');
+    const isUnused = read === null && !localData.some(isHomeRecord);
     return [isUnused ? withoutDataRisk(warning) : warning];
   });
   return warnings.flat();

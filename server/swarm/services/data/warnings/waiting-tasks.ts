@@ -10,12 +10,14 @@ import {
   type ServiceModel,
 } from '../../../nodes/impact/cluster-model.ts';
 import type { StorageMount } from '../../../nodes/impact/local-data.ts';
+import { isPerSlot } from '../../../nodes/impact/local-data.ts';
 import { suggestKeepingWithData } from '../../../nodes/impact/remedies.ts';
 import { type ImpactService, isGlobal } from '../../../nodes/impact/state.ts';
 import { type DataAdvice, toPinAdvice, warnAboutMissedData } from '../../../nodes/impact/warnings.ts';
 import type { DataRecord } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
-import { findMissedData, isPerSlot, type MissedData, type MountStart } from './find-missed-data.ts';
+import { locateData } from '../locate-data.ts';
+import { findMissedData, type MissedData, type MountStart } from './find-missed-data.ts';
 
 /**
  * A service whose waiting tasks can start on `newNodes` after the change, and could not before. `mounts` are those
@@ -43,13 +45,11 @@ export const adviseWaitingService = (
   data: readonly DataRecord[],
   pinHosts: readonly string[] | null,
 ): DataAdvice => {
-  const isOwnHome = ({ serviceId, role, move, hostId }: DataRecord): boolean =>
-    serviceId === spec.id &&
-    role === 'HOME' &&
-    move === null &&
-    hostId !== null &&
-    hostId === data[0]?.hostId;
-  if (replicas !== 1 || data.length === 0 || !data.every(isOwnHome) || !pinHosts) return waitingTaskAdvice;
+  const hostId = data[0]?.hostId;
+  const awaited = locateData(spec, { tasks: [], nodes: new Map(), records: data }).filter(
+    ({ use, record }) => use === 'AWAITED' && record?.hostId === hostId,
+  );
+  if (replicas !== 1 || !hostId || awaited.length < data.length || !pinHosts) return waitingTaskAdvice;
   const advice = toPinAdvice(suggestKeepingWithData(spec.name, pinHosts));
   return { ...advice, text: `It waits for a node now. ${advice.text}` };
 };

@@ -1,0 +1,30 @@
+// Removes an automatic pin that its service no longer needs.
+
+import { hasPin } from '../../../../shared/service-pins.ts';
+import type { Run } from '../../../operations/action.ts';
+import type { Target } from '../../../operations/operation.ts';
+import { applyPinToSpec, readTarget, recordPinChange } from '../../../swarm/services/data/pins/apply-pin.ts';
+import { writePinLabels } from '../../../swarm/services/data/pins/labels.ts';
+import type { PinPlan } from '../../../swarm/services/data/pins/resolve.ts';
+import type { AutomaticPinDeps } from './validate.ts';
+import { warnAboutRemovedPin } from './warnings.ts';
+
+export const removeAutomaticPin = async (
+  deps: AutomaticPinDeps,
+  run: Run,
+  target: Target,
+  plan: PinPlan,
+): Promise<void> => {
+  const { clusterId, name } = plan;
+  const pin = deps.pins.find(clusterId, name);
+  const read = await readTarget(deps, plan, target);
+  const hasConstraint = read !== null && hasPin(read.stored.spec);
+  // Without its label, a stack file that has the constraint would deploy a service that finds no node.
+  const mayBeInFile = pin?.outsideSpec !== undefined && (read === null || hasConstraint);
+  // With the labels first, Swarm would stop the tasks.
+  if (read && hasConstraint) await applyPinToSpec(deps, run, clusterId, read, 0);
+  await deps.pins.save({ clusterId, serviceName: name, hostIds: [] });
+  recordPinChange(run, target, plan, []);
+  if (!mayBeInFile) await writePinLabels(deps, run, clusterId, name);
+  if (read) run.warn(warnAboutRemovedPin(read.service));
+};

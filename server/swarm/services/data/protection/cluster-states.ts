@@ -1,0 +1,85 @@
+// Applies requests to the observed nodes and services of a cluster. All functions are pure.
+
+import type { Hosts } from '../../../../hosts/registry.ts';
+import type { RequestedState } from '../../../../operations/task-effect.ts';
+import type { NodeObservation } from '../../../clusters/observe/observation.ts';
+import { predictNode } from '../../../membership/join/future-node.ts';
+import type { ImpactService } from '../../../nodes/impact/state.ts';
+import { toImpactService } from '../../../nodes/impact/state.ts';
+import { createConstraintMatcher } from '../../../tasks/constraints.ts';
+import type { Task } from '../../../tasks/tasks.ts';
+import { toCachedImpactService } from '../../impact-state.ts';
+import type { CachedService } from '../../state.ts';
+import { listCachedMounts } from '../service-data.ts';
+
+/** `spec` is null for a removed service. */
+type ChangedService = { spec: ImpactService | null; startsTasks: boolean };
+
+/** The node of a host that is about to join has the id of that host. */
+export type ClusterState = {
+  nodes: ReadonlyMap<string, NodeObservation>;
+  /** Only the services that requests change. */
+  services: ReadonlyMap<string, ChangedService>;
+};
+
+/** A cluster before and after one request. */
+export type Transition = { before: ClusterState; after: ClusterState; changedNodeIds: readonly string[] };
+
+export const applyRequest = (
+  hosts: Pick<Hosts, 'find'>,
+  state: ClusterState,
+  { nodes = [], joins = [], services = [] }: RequestedState,
+): ClusterState => {
+  const [nextNodes, nextServices] = [new Map(state.nodes), new Map(state.services)];
+  for (const { id, role, observedRole, availability, labels } of nodes) {
+    const node = state.nodes.get(id);
+    if (node) nextNodes.set(id, { ...node, role, observedRole, availability, labels });
+  }
+  for (const { hostId, ...settings } of joins) {
+    const host = hosts.find(hostId);
+    if (host) nextNodes.set(hostId, predictNode(host, settings));
+  }
+  for (const { id, spec, startsTasks } of services)
+    nextServices.set(id, {
+      spec: spec && toImpactService(id, spec),
+      startsTasks: startsTasks || (state.services.get(id)?.startsTasks ?? false),
+    });
+  return { nodes: nextNodes, services: nextServices };
+};
+
+export const toTransition = (
+  hosts: Pick<Hosts, 'find'>,
+  before: ClusterState,
+  requested: RequestedState,
+): Transition => ({
+  before,
+  after: applyRequest(hosts, before, requested),
+  changedNodeIds: [
+    ...(requested.nodes ?? []).map(({ id }) => id),
+    ...(requested.joins ?? []).map(({ hostId }) => hostId),
+  ],
+});
+
+/** Returns null if a request removes the service. */
+export const getServiceIn = (
+  { services }: ClusterState,
+  service: CachedService,
+  tasks: readonly Task[],
+): ImpactService | null => {
+  const changed = services.get(service.id);
+  if (changed) return changed.spec;
+  const slotCount = service.mode === 'REPLICATED' ? (service.replicas ?? 1) : undefined;
+  return { ...toCachedImpactService(service, tasks), slotCount, mounts: listCachedMounts(service, tasks) };
+};
+
+/** Whether the request changes the service, or a node in a way that can matter to it. It is a cheap first filter. */
+export const mayAffect = ({ before, after, changedNodeIds }: Transition, service: CachedService): boolean => {
+  if (before.services.get(service.id) !== after.services.get(service.id)) return true;
+  const constraints = after.services.get(service.id)?.spec?.constraints ?? service.constraints;
+  const matchers = constraints.map(createConstraintMatcher);
+  return changedNodeIds.some((id) => {
+    const [old, node] = [before.nodes.get(id), after.nodes.get(id)];
+    if (!old || !node || old.availability !== node.availability) return true;
+    return matchers.some((matches) => matches(old) !== matches(node));
+  });
+};
