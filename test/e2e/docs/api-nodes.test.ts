@@ -14,7 +14,7 @@ it('docs/api/nodes.md', async () => {
   onTestFinished(() => system.stop());
   await prepare(
     shell,
-    `skep swarm init --host web-1 --name production --protect-data
+    `skep swarm init --host web-1 --name production --protect
     skep swarm join --host web-2 --host web-3
     skep node update --label-add spare=yes web-2
     ${at(findCommands(at(readShellBlocks('docs/api/basics.md', '## Connect'), 0), 'skep key create'), 0)}`,
@@ -36,6 +36,7 @@ it('docs/api/nodes.md', async () => {
   await run(operator, snippet('docs/api/nodes.md', 'Label'));
   await run(operator, snippet('docs/api/nodes.md', 'Promote'));
   await run(admin, snippet('docs/api/nodes.md', 'Join'));
+  system.machines.world?.createTaskVolumes();
   await prepare(
     shell,
     `skep service create --name shop_db --constraint node.role==worker --mount source=shop_data,target=/data postgres:17-alpine
@@ -43,7 +44,7 @@ it('docs/api/nodes.md', async () => {
   );
   const drain = snippet('docs/api/nodes.md', 'Drain');
   await run(operator, drain);
-  const overridden = await operator(drain.replace('reason:', 'override: [PROTECTED_DATA], reason:'));
+  const overridden = await operator(drain.replace('reason:', 'override: [PROTECTED_SERVICE], reason:'));
   expect(overridden.drainNodes.state).toBe('SUCCEEDED');
   await prepare(shell, 'skep service rm shop_db');
   await run(admin, snippet('docs/api/nodes.md', 'Rotate'));

@@ -17,11 +17,11 @@ skep node update --availability active web-3`,
   );
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Find your data' });
   expect(await prepare(shell, 'skep decommission web-2 --dry-run')).toContain('(DATA_STAYS)');
-  await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Protect data' });
+  await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Protect a cluster' });
 
   await prepare(
     shell,
-    'skep service create --name shop_cache --label skep.disposable-volumes=true --mount source=cache,target=/data redis:7-alpine',
+    'skep service create --name report --label skep.kind=periodic --mount source=reports,target=/data redis:7-alpine',
   );
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Pin a service to its data' });
   expect(await prepare(shell, 'skep service update --force shop_db --dry-run')).toContain('pinned to web-2');

@@ -115,7 +115,7 @@ describe.skipIf(engines.kind !== 'real')(
       const { swarm, run } = installation;
       const { url, image } = await installRestic(swarm);
       await run('docker service update --detach --label-add skep.disposable-volumes=/data shop_app');
-      await adoptWithCli(installation, { protectData: true });
+      await adoptWithCli(installation, { protection: '--protect-data' });
       await run('skep service pin --all');
       const addresses = { 'https://backup.example.com': url, 'registry.example.com/pg-restic:17': image };
       shell = withReplacements(

@@ -103,20 +103,20 @@ export const connectCli = async ({ server, run }: Installation): Promise<void> =
 };
 
 /**
- * Connects `skep` and the hosts, and adopts the swarm. It pins nothing.
- * @param protectData whether to keep the README's `--protect-data`.
+ * Connects `skep` and the hosts, and adopts the swarm.
+ * @param protection replaces the README's flag `--protect`, which alone pins services.
  * @returns what the adoption printed.
  */
 export const adoptWithCli = async (
   installation: Installation,
-  { protectData = false } = {},
+  { protection = '' }: { protection?: '' | '--protect-data' | '--protect' } = {},
 ): Promise<string> => {
   const { run, pasteOnHosts } = installation;
   await connectCli(installation);
   const blocks = readShellBlocks('README.md', '## Connect your swarm');
   await pasteOnHosts((await run(at(blocks, 0))).out);
   const adopt = at(findCommands(at(blocks, 1), 'skep cluster adopt'), 0);
-  const { out, err } = await run(protectData ? adopt : adopt.replace(' --protect-data', ''));
+  const { out, err } = await run(adopt.replace('--protect', protection));
   return out + err;
 };
 

@@ -73,7 +73,7 @@ describe.skipIf(engines.kind !== 'real' || getFirewallSkipReason() !== null)(
     beforeAll(async () => {
       installation = await startInstallation();
       const { swarm, server, run } = installation;
-      await adoptWithCli(installation, { protectData: true });
+      await adoptWithCli(installation, { protection: '--protect-data' });
       client = await connectToLabServer(swarm.lab, swarm.lab, findFirstAdminKey(server.stdout));
       home = at(await swarm.listContainers('shop_db'), 0).host;
       await run('skep service update --label-add skep.disposable-volumes=/data shop_app');

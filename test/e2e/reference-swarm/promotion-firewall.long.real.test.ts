@@ -47,7 +47,7 @@ describe.skipIf(engines.kind !== 'real')(
     beforeAll(async () => {
       installation = await startInstallation();
       const { swarm, run } = installation;
-      await adoptWithCli(installation, { protectData: true });
+      await adoptWithCli(installation, { protection: '--protect-data' });
       await run('skep service pin --all');
       await run('skep service update --yes --constraint-rm node.role==worker shop_db');
       home = at(await swarm.listContainers('shop_db'), 0).host;

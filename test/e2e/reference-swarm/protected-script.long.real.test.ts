@@ -91,7 +91,7 @@ describe.skipIf(engines.kind !== 'real')(
     beforeAll(async () => {
       installation = await startInstallation();
       const { swarm, server, run } = installation;
-      await adoptWithCli(installation, { protectData: true });
+      await adoptWithCli(installation, { protection: '--protect-data' });
       client = await connectToLabServer(swarm.lab, swarm.lab, findFirstAdminKey(server.stdout));
       home = at(await swarm.listContainers('shop_db'), 0).host.hostname;
       other = home === 'worker1' ? 'worker2' : 'worker1';

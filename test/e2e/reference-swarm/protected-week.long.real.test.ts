@@ -1,4 +1,4 @@
-// After `skep service pin --all`, ordinary work on the protected reference swarm needs no override for data.
+// After `skep cluster adopt --protect`, ordinary work on the reference swarm needs no override for data and no pin by hand.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
@@ -34,20 +34,21 @@ describe.skipIf(engines.kind !== 'real')(
 
     beforeAll(async () => {
       installation = await startInstallation();
-      expect(await adoptWithCli(installation, { protectData: true })).toContain('skep service pin --all');
+      expect(await adoptWithCli(installation, { protection: '--protect' })).toContain('Skep pins shop_db');
     }, startTimeoutMs);
     afterEach(() => expectEveryRow(installation.swarm), timeoutMs);
     afterAll(() => installation?.swarm.down());
 
-    it('marks the folder of the application as disposable, and pins the database', async () => {
+    it('marks the folder of the application as disposable, and restarts no database for its pin', async () => {
       await deploy('replicas: 2', 'replicas: 2\n      labels: { skep.disposable-volumes: /data }');
-      expect((await run('skep service pin --all')).trim().split('\n')).toEqual([
-        'shop_db',
-        'Skipped: ops_cleanup is already tied to one node by node.hostname==manager',
-        'Skipped: shop_app has only disposable data',
-        'Skipped: shop_writer is already tied to one node by node.hostname==manager',
-      ]);
       expect(installation.swarm.countRuns('shop_db')).toBe(1);
+    });
+
+    it('changes nothing with an unchanged deployment', async () => {
+      const inspect = (): Promise<string> => run('docker service inspect shop_db shop_app');
+      const before = await inspect();
+      await run('skep stack deploy -c stacks/shop/stack.yml shop');
+      expect(await inspect()).toBe(before);
     });
 
     it('releases the application and the database, and rolls back', async () => {
@@ -55,6 +56,21 @@ describe.skipIf(engines.kind !== 'real')(
       await deploy('postgres:1', 'postgres:2');
       expect((await findDatabase()).image).toBe('postgres:2');
       await run('skep stack rollback shop');
+      expect((await findDatabase()).image).toBe('postgres:1');
+    });
+
+    it('lets Docker roll a crashing release of the database back', async () => {
+      await run(
+        'docker service update --quiet --update-failure-action rollback --update-monitor 30s --entrypoint false shop_db || true',
+      );
+      await until(
+        async () =>
+          (await run("docker service inspect --format '{{.UpdateStatus.State}}' shop_db")).includes(
+            'rollback_completed',
+          ),
+        'Docker has rolled back',
+        120_000,
+      );
       expect((await findDatabase()).image).toBe('postgres:1');
     });
 

@@ -1,11 +1,12 @@
 // Follows the README on the reference swarm, with the command line.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { snippet } from '../../support/snippets.ts';
 import { answerIfAsked, spawnInTerminal } from '../../support/terminal.ts';
+import { until } from '../../support/until.ts';
 import {
   adoptWithCli,
   dataWarning,
@@ -38,7 +39,7 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
   afterAll(() => installation?.swarm.down());
 
   defineOwnerTests(() => installation.swarm, {
-    adopt: () => adoptWithCli(installation, { protectData: true }),
+    adopt: () => adoptWithCli(installation, { protection: '--protect' }),
     deploy: (stack, tag) => deployWithCli({ ...installation, run: runWithoutQuestion }, stack, tag),
     restart: (service) => runWithoutQuestion(`skep service update --force ${service}`),
     rollBack: (stack) => runWithoutQuestion(`skep stack rollback ${stack}`),
@@ -49,7 +50,7 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
     },
   });
 
-  it('refuses the dry run of an image update only for the database, which can change its node', async () => {
+  it('refuses no dry run of an image update, because the database is pinned', async () => {
     const images = {
       proxy_nginx: 'nginx',
       shop_app: 'shop',
@@ -65,29 +66,24 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
       );
       if (code !== 0 || dataWarning.test(err)) atRisk[service] = code;
     }
-    expect(atRisk).toEqual({ shop_db: 3 });
+    expect(atRisk).toEqual({});
   });
 
-  it('is refused an image update only if its data is at risk, also with --yes', async () => {
-    const update = 'skep service update --image 10.88.0.254:5000';
-    await runWithoutQuestion(`${update}/shop:3 shop_app`);
-    expect(await declineInTerminal(`${update}/postgres:2 shop_db --yes`)).toEqual({
-      code: 3,
-      wasAsked: false,
-      output: expect.stringContaining('skep service pin shop_db'),
-    });
-    expect(installation.swarm.countRuns('shop_db')).toBe(1);
-  });
-
-  it('restarts the database without losing a row, after pinning all services', async () => {
+  it('restarts the database without a question, and without losing a row', async () => {
     const { swarm } = installation;
-    const block = at(readShellBlocks('README.md', '## Connect your swarm'), 1);
-    const { out } = await runWithoutQuestion(at(findCommands(block, 'skep service pin'), 0));
-    expect(out).toContain('Skipped: shop_app has 2 replicas');
     await runWithoutQuestion('skep service update --force shop_db');
     expect(swarm.countRuns('shop_db')).toBe(2);
     await swarm.waitUntilReady();
     expect((await swarm.checkRows()).lost).toEqual([]);
+  });
+
+  it('is refused the drain of the database’s node, also with --yes', async () => {
+    const { host } = at(await installation.swarm.listContainers('shop_db'), 0);
+    expect(await declineInTerminal(`skep drain ${host.hostname} --yes`)).toEqual({
+      code: 3,
+      wasAsked: false,
+      output: expect.stringContaining('shop_db'),
+    });
   });
 
   it('invites a colleague', async () => {
@@ -108,8 +104,15 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
       expect(JSON.stringify(await send(request))).toContain('added the label disk=ssd to worker1');
   });
 
-  it('ends without a problem, and without a warning of Node from the server', async () => {
-    await run('skep problems');
+  it('ends without a problem after one hint, and without a warning of Node from the server', async () => {
+    const listWarnings = async (): Promise<any[]> =>
+      JSON.parse((await run('skep problems --format json || [ $? = 7 ]')).out).filter(
+        ({ severity }: any) => severity !== 'NOTE',
+      );
+    const problems = await listWarnings();
+    expect(problems).toMatchObject([{ kind: 'UNPINNED_DATA', subject: { name: 'shop_app' } }]);
+    await run(problems[0].alternativeStep.command);
+    await until(() => run('skep problems'), 'no problem is left', 60_000);
     expect(installation.server.stderr).toBe('');
   });
 });

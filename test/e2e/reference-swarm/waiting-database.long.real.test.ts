@@ -59,7 +59,7 @@ describe.skipIf(engines.kind !== 'real')(
 
     beforeAll(async () => {
       installation = await startInstallation();
-      await adoptWithCli(installation, { protectData: true });
+      await adoptWithCli(installation, { protection: '--protect-data' });
       editShop(
         installation.swarm,
         'replicas: 2',

@@ -77,6 +77,7 @@ import type { DetectedProblem, Problem } from './problem.ts';
 import { refineForEphemeralHosts } from './refine-ephemeral.ts';
 import { refineOutage } from './refine-outages.ts';
 import { refineRollbacks } from './refine-rollbacks.ts';
+import { addPauseForPinnedTasks } from './returning-writers.ts';
 
 export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
@@ -198,9 +199,10 @@ export const createFindingCollector = (
       await mapInSlices([...cluster.nodes.values()], (node) =>
         findings.push(
           ...detectCopiedNode(cluster, node, hosts, connectionGraceMs),
-          ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (explanation) =>
-            addCutOffWriters(sources, cluster.id, node, explanation),
-          ),
+          ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (explanation, isCutOff) => {
+            const withPause = addPauseForPinnedTasks(state, cluster.id, node, explanation, isCutOff);
+            return isCutOff ? addCutOffWriters(sources, cluster.id, node, withPause) : withPause;
+          }),
         ),
       );
       const leftBehind: DetectedProblem[] = [];

@@ -17,6 +17,8 @@ export type CauseAndSteps = Pick<DetectedProblem, 'cause' | 'next' | 'alternativ
 
 /** With these causes, the engine still runs the tasks that the managers start elsewhere. */
 const cutOffCauses: ReadonlySet<HealthCause> = new Set(['NO_HEARTBEAT', 'ADDRESS_CHANGED']);
+/** With these causes, a machine that is off looks like one that is cut off. */
+const silentCauses: ReadonlySet<HealthCause> = new Set(['HOST_UNREACHABLE', 'MISSING']);
 /** With these causes, a node that the managers have not lost has no problem of its host. */
 const connectionCauses: ReadonlySet<HealthCause> = new Set([
   'MANAGER_UNREACHABLE',
@@ -27,14 +29,14 @@ const connectionCauses: ReadonlySet<HealthCause> = new Set([
 
 /**
  * @param connectionGraceMs how long a lost connection is tolerated.
- * @param extendCutOff adds what is known about the tasks of a node that is down, but still runs them.
+ * @param addTasks adds what is known about the tasks of a node that is down, and still runs them or may do so.
  */
 export const detectNodeProblems = (
   cluster: Cluster,
   node: ObservedNode,
   hosts: Pick<Hosts, 'find' | 'findByMember' | 'list'>,
   connectionGraceMs: number,
-  extendCutOff = (explanation: CauseAndSteps): CauseAndSteps => explanation,
+  addTasks: (explanation: CauseAndSteps, isCutOff: boolean) => CauseAndSteps = (explanation) => explanation,
 ): DetectedProblem[] => {
   const { state, cause } = diagnoseNode(cluster, node, hosts);
   if (cause === null) return [];
@@ -94,6 +96,11 @@ export const detectNodeProblems = (
       },
     ];
   const host = hosts.findByMember(id);
+  const isCutOff = cutOffCauses.has(cause) && !findAddressChange({ node, host });
+  const explanation = {
+    ...steps,
+    cause: isCutOff ? `${reason}. Its tasks may run there and on other nodes, too` : reason,
+  };
   // A drained worker had no tasks and no vote, so only its entry in the list is left to remove.
   const isOrderlyLeave = cause === 'LEFT_SWARM' && node.availability === 'DRAIN' && !node.managerStatus;
   return [
@@ -102,9 +109,7 @@ export const detectNodeProblems = (
       kind: 'NODE_DOWN',
       severity: isOrderlyLeave ? 'WARNING' : 'ERROR',
       what: isOrderlyLeave ? `${hostname} has left, but its node is still listed` : `${hostname} is down`,
-      ...(cutOffCauses.has(cause) && !findAddressChange({ node, host })
-        ? extendCutOff({ ...steps, cause: `${reason}. Its tasks may run there and on other nodes, too` })
-        : { ...steps, cause: reason }),
+      ...(isCutOff || silentCauses.has(cause) ? addTasks(explanation, isCutOff) : explanation),
       graceMs: status.state === 'DOWN' ? Math.min(5_000, connectionGraceMs) : reachabilityGraceMs,
       coveredBy: host && isSwarmError(cause) ? getTopicProblemId('host', host.id) : null,
     },

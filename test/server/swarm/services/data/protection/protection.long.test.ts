@@ -91,9 +91,9 @@ describe('the setting', () => {
         ({ kind }: { kind: string }) => kind === 'DATA_UNPROTECTED',
       );
     await waitForProblem(system, 'DATA_UNPROTECTED');
-    const command = 'swarm update --cluster test --protect-data';
-    expect(await listNotes()).toMatchObject([{ severity: 'NOTE', nextStep: { command: `skep ${command}` } }]);
-    const { err } = await skep(command);
+    const command = 'skep swarm update --cluster test --protect';
+    expect(await listNotes()).toMatchObject([{ severity: 'NOTE', nextStep: { command } }]);
+    const { err } = await skep('swarm update --protect-data');
     expect(err).toMatch(/UNPINNED_DATA.*loose.*skep service pin --all/s);
     expect(err).not.toContain('fixed');
     await until(async () => (await listNotes()).length === 0, 'the note ends');

@@ -1,0 +1,42 @@
+// Warns of the pinned tasks on a node that is down. If that node returns without a restart of its engine, Docker starts
+// each replacement there while the old container still runs (2 to 3 seconds on 26.1). A paused node gets no replacement.
+
+import { followsPin } from '../../../../shared/service-pins.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { mutationStep } from '../../../platform/next-step.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
+import type { SwarmState } from '../../../swarm/services/state.ts';
+import type { CauseAndSteps } from './detect-nodes.ts';
+
+/** @param isCutOff the engine is known to run, so the pause is the first step. Otherwise the machine may just be off. */
+export const addPauseForPinnedTasks = (
+  state: SwarmState,
+  clusterId: string,
+  { id, hostname, availability }: NodeObservation,
+  explanation: CauseAndSteps,
+  isCutOff: boolean,
+): CauseAndSteps => {
+  // The managers keep the last state that the node has reported.
+  const pinned = (availability === 'ACTIVE' ? state.services(clusterId) : []).filter(
+    (service) =>
+      followsPin(service) &&
+      state.tasks(clusterId, service.id).some((task) => task.nodeId === id && task.state === 'RUNNING'),
+  );
+  if (pinned.length === 0) return explanation;
+  const risk = `Docker may run two tasks of ${formatNames(
+    pinned.map(({ name }) => name),
+    3,
+  )} on the same data`;
+  if (!isCutOff)
+    return {
+      ...explanation,
+      cause: `${explanation.cause}. If only its network has failed, pause ${hostname} until it is back, or ${risk}`,
+    };
+  const pause = mutationStep(
+    `First pause ${hostname}, or ${risk} when it reconnects. Activate it once its old tasks have stopped`,
+    skep.setAvailability('PAUSE', [id]),
+    clusterId,
+  );
+  return { cause: explanation.cause, next: pause, alternative: explanation.next };
+};
