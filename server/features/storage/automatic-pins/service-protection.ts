@@ -3,6 +3,7 @@
 import { flattenLines } from '../../../../shared/printable.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { waitFor } from '../../../operations/wait.ts';
+import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { withMessage } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
@@ -20,9 +21,21 @@ import { warnAboutAddedPins, warnAboutFailedPin, warnAboutUnpinnedServices } fro
 
 /** The services of a swarm are read a moment after its first agent has connected. */
 const firstReadTimeoutMs = 5_000;
+const maxConcurrentReads = 4;
+
+/** The cache lags behind a change that docker has just made, and the user's request covers that change too. */
+const readCandidates = async (deps: AutomaticPinDeps, clusterId: string): Promise<CachedService[]> => {
+  const listCandidates = (): CachedService[] => deps.state.services(clusterId).filter(mayNeedPin);
+  const limit = createConcurrencyLimit(maxConcurrentReads);
+  await Promise.all(
+    listCandidates().map(({ id }) => limit(() => deps.services.one(clusterId, id).catch(ignoreFailure))),
+  );
+  await deps.dataTracker.followServices().catch(ignoreFailure);
+  return listCandidates();
+};
 
 const previewPins = async (deps: AutomaticPinDeps, cluster: Cluster): Promise<Warning[]> => {
-  const services = deps.state.services(cluster.id).filter(mayNeedPin);
+  const services = await readCandidates(deps, cluster.id);
   const added: (CachedService & { hostName: string })[] = [];
   const warnings: Warning[] = [];
   for (const service of services.filter((item) => planPinChange(deps, cluster, item.name, item))) {
@@ -46,10 +59,7 @@ export const createServiceProtection = (deps: AutomaticPinDeps): ServiceProtecti
       const title = `Skep has not read the services of ${cluster.name}, so it cannot tell which need a pin`;
       return [withMessage({ code: 'WORKLOAD_UNKNOWN', target: null, title, nextSteps: pinAll })];
     }
-    if (level === 'FULL') {
-      await deps.dataTracker.followServices().catch(ignoreFailure);
-      return previewPins(deps, cluster);
-    }
+    if (level === 'FULL') return previewPins(deps, cluster);
     const unpinned = listUnpinnedServices(deps, cluster).filter(({ isAtRisk }) => isAtRisk);
     return warnAboutUnpinnedServices(
       cluster,
@@ -58,7 +68,7 @@ export const createServiceProtection = (deps: AutomaticPinDeps): ServiceProtecti
     );
   },
   pinServices: async (run, clusterId) => {
-    const services = deps.state.services(clusterId).filter(mayNeedPin);
+    const services = await readCandidates(deps, clusterId);
     // This also covers a service that can be pinned only later, such as when its agent has connected.
     services.forEach(deps.automaticPins.markAsRequested);
     await pinServices(deps, run, clusterId, services);

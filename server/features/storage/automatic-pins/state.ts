@@ -17,8 +17,9 @@ export type AutomaticPinState = ReturnType<typeof createAutomaticPinState>;
 export const toPinKey = (clusterId: string, serviceName: string): string =>
   `${clusterId} ${serviceName.toLowerCase()}`;
 
+/** Only a cached service has `clusterId`. */
 const hashSpec = (service: Service): string =>
-  hash('sha256', JSON.stringify([getUserSetFields(service), service.env]));
+  hash('sha256', JSON.stringify({ ...getUserSetFields(service), env: service.env, clusterId: undefined }));
 
 export const createAutomaticPinState = ({
   clusters,

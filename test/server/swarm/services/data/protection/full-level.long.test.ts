@@ -99,6 +99,7 @@ describe('with one manager', () => {
     const [step = ''] = listCommands((await swarm.dryRun('promoteNodes', select(home, other))).failure);
     expect(await skep(step.replace('skep ', ''))).toMatchObject({ code: 0 });
     expect(await swarm.dryRun('promoteNodes', select(home, other))).toMatchObject({ state: 'SUCCEEDED' });
+    await setAvailability('PAUSE', ...swarm.system.members.slice(3));
   });
 
   it('refuses to drain the last node of a service, and the summary of an override names it', async () => {
@@ -172,7 +173,7 @@ describe('with one manager', () => {
     const placement = { constraints: ['node.role==worker'] };
     expect(await deploy(service('1', { deploy: { placement } }))).toMatchObject({ state: 'SUCCEEDED' });
     await setAvailability('ACTIVE', other);
-    const failed = await deploy(crashingService('2', { placement }), { onFailure: 'ROLLBACK' });
+    const failed = await deploy(crashingService('2', { placement }), { rollbackOnFailure: true });
     expect(failed).toMatchObject({ state: 'FAILED', guards: [] });
     await swarm.waitForTasks('shop_db', home);
     expect(await swarm.readConstraints('shop_db')).toContain(toPinConstraint('shop_db'));
@@ -215,7 +216,8 @@ describe('with one manager', () => {
     await lost.agent.start();
     const problems = createProblemLog(swarm.system, skep);
     await until(
-      async () => (await skep(`host inspect ${getName(lost)}`)).out.includes('ONLINE'),
+      async () =>
+        (await swarm.system.graphql(`{ host(id: "${lost.hostId}") { status } }`)).host.status === 'CONNECTED',
       'it is back',
     );
     const { nextStep } = await problems.waitFor('PIN_HOST_GONE');
