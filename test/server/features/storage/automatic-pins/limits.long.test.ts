@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { createClockFromSpec } from '../../../../../shared/fast-clock.ts';
 import { at } from '../../../../support/at.ts';
 import { startAutomaticPinFixture } from '../../../../support/automatic-pins.ts';
-import { createEphemeralFixture } from '../../../../support/ephemeral-fixture.ts';
+import { createEphemeralFixture, runLeave } from '../../../../support/ephemeral-fixture.ts';
 import { startInProcessServer } from '../../../../support/in-process.ts';
 import { database, toPinConstraint, withVolume } from '../../../../support/pin-fixture.ts';
 import { createService } from '../../../../support/services.ts';
@@ -116,8 +116,10 @@ describe('a service stays without a pin, and a problem offers the choice,', () =
     onTestFinished(async () => void (await ephemeral.stop()));
     const machine = await ephemeral.boot((await ephemeral.createLine()).secret);
     await swarm.createWithDocker('spot', { constraints: ['node.labels.pool==spot'] });
-    await expectUnpinned('spot', /ephemeral host/);
-    await ephemeral.cut(machine);
+    const { alternativeStep } = await expectUnpinned('spot', /ephemeral host/);
+    await swarm.problems.runStep(alternativeStep);
+    // No other node can take the task, so a user's drain would be refused.
+    expect(await runLeave(machine.agent)).toMatchObject({ code: 0 });
     await ephemeral.waitUntilRemoved(machine);
     await swarm.run('removeService', { service: 'spot' });
   });
