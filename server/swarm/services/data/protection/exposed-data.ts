@@ -1,6 +1,7 @@
 // Finds the services that a request lets start on a node without their data. Unlike the predictions, it follows no
 // task: it compares where a service may run with where its data is. So Down nodes count, and a service needs no task.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Hosts } from '../../../../hosts/registry.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { warnAboutEach } from '../../../../operations/task-effect.ts';
@@ -79,7 +80,9 @@ const findExposure = (
   const keepsTask = ({ nodeId, tasks: users }: DataPlace): boolean => {
     const node = state.nodes.get(nodeId);
     if (startsTasks || users.length === 0 || !node || node.status.state === 'DOWN') return false;
-    return node.availability === 'PAUSE' || allowed.includes(node);
+    if (node.availability !== 'PAUSE') return allowed.includes(node);
+    // Swarm enforces constraints on a paused node only when an update of the service changes them.
+    return eligible.includes(node) || isDeepStrictEqual(spec.constraints, service.constraints);
   };
   const vacant = data.filter((place) => !keepsTask(place));
   if (vacant.length === 0) return noExposure;
