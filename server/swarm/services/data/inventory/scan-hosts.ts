@@ -178,7 +178,6 @@ export const createHostScanner = (deps: Deps) => {
     isScanned,
     /** Whether the last scan of an ephemeral host has failed although it was there. */
     isFailing: (nodeId: string): boolean => failures.has(nodeId),
-    isMeasuring: (nodeId: string): boolean => measureAfterMs.get(nodeId) === Number.POSITIVE_INFINITY,
     knowsNode: (nodeId: string): boolean => lastScans.has(nodeId),
     /** Never rejects. A host that cannot be read keeps its records. */
     scanNode: async (

@@ -79,17 +79,21 @@ export const createDataTracker = async (
     shouldMeasure: RecordFilter,
   ): Promise<void> => {
     if (nodes.length === 0) return;
+    const pendingIds = new Set(nodes.map(({ id }) => id));
     const scan = async (): Promise<void> => {
       // A host that has just joined brings its records with it. Nodes without a host need not wait for that.
       if (nodes.some(({ id }) => !scanner.knowsNode(id) && hosts.findByMember(id)))
         await exclusively(() => followHosts(deps)).catch(ignoreFailure);
-      await startInSlices(nodes, (node) => scanner.scanNode(clusterId, node, shouldMeasure));
+      await startInSlices(nodes, async (node) => {
+        await scanner.scanNode(clusterId, node, shouldMeasure);
+        pendingIds.delete(node.id);
+      });
     };
     const scanning = scan();
     if (await endsWithin(scanning, refreshTimeoutMs)) return;
     const listUnconfirmed = (): DataRecord[] =>
-      nodes
-        .flatMap(({ id }) => (scanner.isMeasuring(id) ? inventory.listOnNode(id) : []))
+      [...pendingIds]
+        .flatMap((id) => inventory.listOnNode(id))
         .filter((record) => record.taskId !== null && record.isEmpty === true && shouldMeasure(record));
     const waitsLonger = protectsData(clusters.find(clusterId)) && listUnconfirmed().length > 0;
     if (waitsLonger && (await endsWithin(scanning, measurementTimeoutMs))) return;
