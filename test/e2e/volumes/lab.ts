@@ -16,23 +16,23 @@ export const volume = 'shop_rows';
 
 export type Lab = Awaited<ReturnType<typeof startLab>>;
 
-type Outcome = {
+export type Outcome = {
   state: string;
   failure: { message: string; nextSteps: { command: string | null }[] } | null;
   guards: { guard: string; message: string }[];
   warnings: { code: string; message: string }[];
 };
 
-export const readRows = ({ host }: Member): string[] => {
-  const path = host.files && `${getVolumePath(host, volume)}/rows`;
-  const text = path ? existsSync(path) && readFileSync(path, 'utf8') : readVolume(host, volume)?.rows;
+export const readRows = ({ host }: Member, name = volume): string[] => {
+  const path = host.files && `${getVolumePath(host, name)}/rows`;
+  const text = path ? existsSync(path) && readFileSync(path, 'utf8') : readVolume(host, name)?.rows;
   return (text || '').split('\n').filter(Boolean);
 };
 
-export const writeRow = (member: Member, row: string): void => {
+export const writeRow = (member: Member, row: string, name = volume): void => {
   const { host } = member;
-  if (host.files) appendFileSync(`${getVolumePath(host, volume)}/rows`, `${row}\n`);
-  else writeVolume(host, volume, { rows: [...readRows(member), row].join('\n') });
+  if (host.files) appendFileSync(`${getVolumePath(host, name)}/rows`, `${row}\n`);
+  else writeVolume(host, name, { rows: [...readRows(member, name), row].join('\n') });
 };
 
 export const startLab = async (engines: EngineKind) => {
@@ -60,6 +60,7 @@ export const startLab = async (engines: EngineKind) => {
 
   return {
     system,
+    manager,
     workers,
     perform,
     succeed: async (mutation: string, input: object): Promise<void> => {
