@@ -103,7 +103,10 @@ const mergeSteps = (lists: readonly (readonly NextStep[])[]): NextStep[] =>
   removeDuplicates([
     ...lists.flatMap((steps) => steps.slice(0, 1)),
     ...lists.flatMap((steps) => steps.slice(1)),
-  ]);
+  ]).filter(
+    // Two findings can give different reasons for one command.
+    ({ command }, index, steps) => !command || steps.findIndex((step) => step.command === command) === index,
+  );
 
 /** Combines findings into one. The message of a finding stands in for its missing title. */
 export const mergeFindings = (

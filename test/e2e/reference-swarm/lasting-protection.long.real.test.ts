@@ -10,6 +10,7 @@ import { connectToLabServer, findFirstAdminKey } from '../../support/lab-server-
 import { gracefulCommand } from '../../support/services.ts';
 import { listWarningCodes } from '../../support/stack-system.ts';
 import { until } from '../../support/until.ts';
+import type { Installation } from './installation.ts';
 import { adoptWithCli, startInstallation, startTimeoutMs } from './installation.ts';
 import { expectEveryRow } from './shop.ts';
 

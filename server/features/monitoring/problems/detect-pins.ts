@@ -172,10 +172,7 @@ const diagnoseConstraint = (
 };
 
 /** Without this problem, a user would learn of a dropped pin only when the service has started without its data. */
-const diagnoseOutsideSpec = (
-  { cluster, service }: PinState,
-  { outsideSpec }: ServicePin,
-): Diagnosis | null => {
+const diagnoseOutsideSpec = ({ service }: PinState, { outsideSpec }: ServicePin): Diagnosis | null => {
   if (outsideSpec?.serviceVersion !== service.version) return null;
   const risk =
     'Docker drops a pin in the same write that replaces the task, which can then start without its data';
@@ -187,7 +184,6 @@ const diagnoseOutsideSpec = (
       ? `a change outside Skep, such as docker stack deploy, removed its pin, and Skep has pinned it again. ${risk}`
       : `its stack was deployed outside Skep, from a file without the pin. ${risk}`,
     next: nextStep(`To make the pin last, ${describeLastingCure(service)}`),
-    alternative: mutationStep('Remove the pin', skep.unpinService(service.name), cluster.id),
   };
 };
 
@@ -195,7 +191,7 @@ const diagnoseOutsideSpec = (
 const restoredLabelMs = { warning: 3_600_000, note: 24 * 3_600_000 };
 
 const diagnoseRestoredLabel = (
-  { cluster, service, recorded }: PinState,
+  { service, recorded }: PinState,
   { labelRestoredAt }: ServicePin,
   now: Date,
 ): Diagnosis | null => {
@@ -208,9 +204,8 @@ const diagnoseRestoredLabel = (
     summary: 'had lost the node label of its pin',
     cause: `a change outside Skep removed the label ${label} from ${listNames(getHostNames(recorded))}, which stops the service, and Skep has put it back. A tool that replaces all labels of a node does that`,
     next: nextStep(
-      'Make your tools keep the node labels that start with skep.pin. This problem ends by itself after a day',
+      'Make your tools keep the node labels that start with skep.pin. This problem becomes a note after an hour, and ends after a day',
     ),
-    alternative: mutationStep('Remove the pin', skep.unpinService(service.name), cluster.id),
   };
 };
 

@@ -13,14 +13,22 @@ import type { DetectedProblem } from './problem.ts';
 /** A new service gets its automatic pin within seconds. */
 const graceMs = 30_000;
 
+/** Unlike an open update or a volume that no agent has listed yet, these reasons do not end by themselves. */
+const needsDecision = ({ skipReason, hostId, places }: UnprotectedService): boolean =>
+  skipReason === 'SEVERAL_REPLICAS' ||
+  skipReason === 'PERIODIC' ||
+  (skipReason === null && hostId === null && places.every(({ kind, record }) => kind === 'BIND' && record));
+
 const explainMissingPin = (
   { automaticPins }: PinPlanDeps,
   cluster: Cluster,
   { service, message, hostId, skipReason }: UnprotectedService,
 ): string => {
   const facts = `it ${message.slice(service.name.length + 1)}`;
-  if (skipReason !== null || hostId === null) return facts;
-  if (cluster.protection !== 'FULL') return `${facts}, and only full protection pins services by itself`;
+  const isFull = cluster.protection === 'FULL';
+  if (skipReason !== null || hostId === null)
+    return isFull ? `Skep does not pin it by itself, because ${facts}` : facts;
+  if (!isFull) return `${facts}, and only full protection pins services by itself`;
   const delay = automaticPins.delays.get(toPinKey(cluster.id, service.name));
   return delay ? `${facts} yet: ${delay.reason}` : `${facts} yet`;
 };
@@ -46,7 +54,7 @@ export const detectUnpinnedData = (deps: PinPlanDeps, cluster: Cluster): Detecte
         what: `${name} can start without its data after a failure`,
         summary: 'data is not protected',
         since: null,
-        graceMs,
+        graceMs: needsDecision(unprotected) ? 0 : graceMs,
         cause: explainMissingPin(deps, cluster, unprotected),
         next: { ...next, mutation: completeMutation(next.mutation, cluster.id) },
         alternative: mutationStep(

@@ -3,7 +3,7 @@
 
 import { followsPin } from '../../../../shared/service-pins.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import { mutationStep } from '../../../platform/next-step.ts';
+import { formatNextStep, mutationStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
@@ -28,11 +28,16 @@ export const addPauseForPinnedTasks = (
     pinned.map(({ name }) => name),
     3,
   )} on the same data`;
-  if (!isCutOff)
+  if (!isCutOff) {
+    const advice = nextStep(
+      `If only its network has failed, ${risk} when it reconnects. To prevent that, pause ${hostname} until it is back`,
+      skep.setAvailability('PAUSE', [hostname], [id]),
+    );
     return {
       ...explanation,
-      cause: `${explanation.cause}. If only its network has failed, pause ${hostname} until it is back, or ${risk}`,
+      cause: `${explanation.cause}. ${formatNextStep(advice)}`,
     };
+  }
   const pause = mutationStep(
     `First pause ${hostname}, or ${risk} when it reconnects. Activate it once its old tasks have stopped`,
     skep.setAvailability('PAUSE', [id]),

@@ -62,5 +62,10 @@ export const warnAboutUndecidedServices = (
       .filter(
         ({ hostId, hasOptOut, service }) => hostId === null && !hasOptOut && !hasFinished(deps, service),
       ),
-    [nextStep('For each, choose a pin, shared storage or disposable data', skep.listProblems())],
+    [
+      nextStep(
+        'Once this change is made, choose a pin, shared storage or disposable data',
+        skep.listProblems(),
+      ),
+    ],
   );

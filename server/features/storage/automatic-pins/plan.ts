@@ -31,16 +31,22 @@ export type UnprotectedService = UnpinnedService & { hostId: string | null; hasO
 
 /** Returns why a service that `pin --all` would pin needs the decision of a user. It continues the service's name. */
 const findDoubt = (
-  { state, dataTracker, hosts }: PinPlanDeps,
+  { state, dataTracker, hosts, pins }: PinPlanDeps,
   cluster: Cluster,
   { service, places }: UnpinnedService,
   { nodeId, hostname }: DataPlace,
 ): string | null => {
-  if (hosts.findByMember(nodeId)?.isEphemeral) return `has data on ${hostname}, which is an ephemeral host`;
-  if (!places.some(({ record }) => record?.isShared === false))
-    return `has data on ${hostname}, and no agent has confirmed that this storage is local`;
   if (listOccupiedNodeIds({ tasks: [...state.tasks(cluster.id, service.id)] }).some((id) => id !== nodeId))
     return `has data on ${hostname}, and a task on another node`;
+  const host = hosts.findByMember(nodeId);
+  const pin = pins.find(cluster.id, service.name);
+  // A user has chosen this host, and another tool has dropped the constraint.
+  if (pin && !pin.isAutomatic && pin.hostIds.join() === host?.id) return null;
+  if (host?.isEphemeral) return `has data on ${hostname}, which is an ephemeral host`;
+  if (!places.some(({ record }) => record?.isShared === false))
+    return places.every(({ kind }) => kind === 'BIND')
+      ? `has a folder on ${hostname}, whose agent cannot confirm that it is local. An agent in a container does not see the host’s folders`
+      : `has data on ${hostname}, whose agent has not confirmed that this storage is local`;
   const copy = dataTracker
     .listInCluster(cluster.id)
     .filter((record) => isHomeRecord(record) && record.kind === 'VOLUME' && !hasService(state, record))

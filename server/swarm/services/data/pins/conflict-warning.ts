@@ -100,7 +100,11 @@ const warnAboutReplicas = (
         title: `all replicas of ${name} would run on the host of its pin`,
         subjects: [subject],
         nextSteps: [
-          mutationStep(`To spread its replicas over the nodes, unpin ${name}`, skep.unpinService(name)),
+          ...(dataRisk ? [nextStep('Use fewer replicas')] : []),
+          mutationStep(
+            `If further replicas may start with empty volumes on other nodes, unpin ${name}`,
+            skep.unpinService(name),
+          ),
           ...(current ? [suggestMove(name)] : []),
         ],
       },

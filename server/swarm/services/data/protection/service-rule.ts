@@ -1,13 +1,15 @@
 // The shared rule of a fully protected cluster: a script must override a change of nodes that stops a service.
 
+import { maxSubjects } from '../../../../../shared/max-subjects.ts';
 import type { ValidationWithEffect } from '../../../../operations/action.ts';
 import type { Guard } from '../../../../operations/operation.ts';
 import type { Operations } from '../../../../operations/operations.ts';
 import type { Rule } from '../../../../operations/rules.ts';
 import { describeStop } from '../../../../operations/task-effect.ts';
-import { mergeGuards } from '../../../../operations/validation.ts';
 import type { Subject } from '../../../../platform/finding.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../../../platform/finding.ts';
+import { formatNames } from '../../../../platform/format-names.ts';
+import type { NextStep } from '../../../../platform/next-step.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import type { DrainGuards } from '../../../nodes/drain-guards.ts';
@@ -31,6 +33,34 @@ const listStops = ({ warnings = [], effect }: Partial<ValidationWithEffect>): Su
     .flatMap((service) => describeStop(service).subjects),
   ...warnings.filter(({ code }) => code === 'SERVICE_STOPS').flatMap(({ subjects = [] }) => subjects),
 ];
+
+type Stop = { subject: Subject; nextSteps: NextStep[] };
+
+const maxSteps = 3;
+
+/** With several services, only the first step of each is listed, and often they all have the same one. */
+const toGuards = (stops: readonly Stop[]): Guard[] => {
+  const [first, second] = stops;
+  if (!first) return [];
+  const firstSteps = new Map(
+    stops.flatMap(({ nextSteps }) => nextSteps.slice(0, 1)).map((step) => [step.text, step]),
+  );
+  const subjects = stops
+    .slice(0, maxSubjects)
+    .map(({ subject: { id, name, detail }, nextSteps }) =>
+      serviceSubject({ serviceId: id, name }, detail, firstSteps.size > maxSteps ? nextSteps[0] : undefined),
+    );
+  const finding = {
+    guard: 'PROTECTED_SERVICE',
+    title: `${formatNames(
+      stops.map(({ subject }) => subject.name),
+      3,
+    )} would stop`,
+    subjects,
+    nextSteps: second ? [...firstSteps.values()].slice(0, maxSteps) : first.nextSteps,
+  } as const;
+  return [second ? withMessage(finding) : withMessage(finding, formatSubject(first.subject))];
+};
 
 export const createProtectedServiceRule = (deps: Deps): Rule => ({
   validate: async (operation, _writes, result) => {
@@ -61,18 +91,12 @@ export const createProtectedServiceRule = (deps: Deps): Rule => ({
       ...listServicesToStop(listOpenRequests(open, cluster, operation)),
       ...refused.flatMap(({ subjects = [] }) => subjects.map(({ id }) => id)),
     ]);
-    const stops = listStops(result).flatMap(({ id, name, detail }): Guard[] => {
-      const service = skippedIds.has(id) ? null : deps.state.service(cluster.id, id ?? '');
+    const stops = listStops(result).flatMap((subject): Stop[] => {
+      const service = skippedIds.has(subject.id) ? null : deps.state.service(cluster.id, subject.id ?? '');
       if (!service) return [];
-      const nextSteps = suggestAvoidingStop(cluster, service, { nodes, isRemoval }, leavingIds);
-      const subject = serviceSubject({ serviceId: id, name }, detail, nextSteps[0]);
-      const finding = {
-        guard: 'PROTECTED_SERVICE',
-        title: `${name} would stop`,
-        subjects: [subject],
-        nextSteps,
-      } as const;
-      return [withMessage(finding, formatSubject(subject))];
+      return [
+        { subject, nextSteps: suggestAvoidingStop(cluster, service, { nodes, isRemoval }, leavingIds) },
+      ];
     });
 
     // A removal first demotes a manager, which has its own checks. A fleet document may only label a drained manager.
@@ -82,6 +106,6 @@ export const createProtectedServiceRule = (deps: Deps): Rule => ({
       (Boolean(outOfService) || cluster.nodes.get(id)?.availability !== 'DRAIN');
     const drainedIds = isRemoval ? [] : nodes.filter(isDrained).map(({ id }) => id);
     const quorum = await checkManagerQuorum(deps, cluster, drainedIds, leavingIds);
-    return { guards: [...quorum, ...mergeGuards(stops)] };
+    return { guards: [...quorum, ...toGuards(stops)] };
   },
 });

@@ -1,6 +1,7 @@
 // A fully protected cluster pins services to their local data by itself, whoever creates them.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../../support/at.ts';
+import type { AutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { startAutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { enginesLabel } from '../../../../support/engines.ts';
 import { database, withVolume } from '../../../../support/pin-fixture.ts';

@@ -2,12 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createClockFromSpec } from '../../../../../shared/fast-clock.ts';
 import { at } from '../../../../support/at.ts';
+import type { AutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { startAutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { createEphemeralFixture, runLeave } from '../../../../support/ephemeral-fixture.ts';
 import { startInProcessServer } from '../../../../support/in-process.ts';
 import { database, toPinConstraint, withVolume } from '../../../../support/pin-fixture.ts';
 import { createService } from '../../../../support/services.ts';
 import { listWarningCodes } from '../../../../support/stack-system.ts';
+import type { Member } from '../../../../support/system.ts';
 import { hourMs } from '../../../../support/time-travel.ts';
 import { until } from '../../../../support/until.ts';
 import { getSimulatedEngine, writeVolume } from '../../../../support/volumes.ts';
@@ -82,6 +84,7 @@ describe('a service stays without a pin, and a problem offers the choice,', () =
     expect(alternativeStep.text).toMatch(/skep.shared-volumes.*disposable/);
     expect(await swarm.problems.runStep(nextStep)).toMatchObject({ code: 0 });
     expect(await swarm.isPinned('reader')).toBe(true);
+    for (const service of ['reader', 'writer']) await swarm.run('removeService', { service });
   });
 
   it('if no agent can confirm that its storage is local', async () => {
@@ -91,9 +94,12 @@ describe('a service stays without a pin, and a problem offers the choice,', () =
       container: { Mounts: mounts },
       template: { Placement: { Constraints: only(first) } },
     });
-    const { alternativeStep } = await expectUnpinned('unconfirmed', /no agent has confirmed/);
-    expect(await swarm.problems.runStep(alternativeStep)).toMatchObject({ code: 0 });
-    await until(async () => (await swarm.listProblems('unconfirmed')).length === 0, 'the problem ends');
+    const { nextStep } = await expectUnpinned('unconfirmed', /agent cannot confirm/);
+    expect(await swarm.problems.runStep(nextStep)).toMatchObject({ code: 0 });
+    // The user has decided, so Skep also repairs this pin.
+    await dropPin('unconfirmed');
+    await swarm.waitUntilPinned('unconfirmed');
+    await swarm.run('removeService', { service: 'unconfirmed' });
   });
 
   it('if a removed service has left another copy of its volume', async () => {
@@ -211,7 +217,10 @@ describe('a pin that cannot be added', () => {
   });
 
   it('respects what the agents allow', async () => {
-    const readOnly = await startAutomaticPinFixture({ hosts: 2, agentEnv: () => ({}) });
+    const readOnly = await startAutomaticPinFixture({
+      hosts: 2,
+      agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default' }),
+    });
     onTestFinished(() => readOnly.system.stop());
     await readOnly.run('updateCluster', { protection: 'FULL' });
     await readOnly.createWithDocker('db');

@@ -1,12 +1,14 @@
 // What only a fully protected cluster refuses, and the requests that its refusals never block.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../../../support/at.ts';
+import type { DataSwarm } from '../../../../../support/data-swarm.ts';
 import { listCommands, startDataSwarm } from '../../../../../support/data-swarm.ts';
 import { toPinConstraint } from '../../../../../support/pin-fixture.ts';
 import { createProblemLog } from '../../../../../support/problem-log.ts';
 import { createService, removeServices } from '../../../../../support/services.ts';
 import { createAdminCli } from '../../../../../support/skep.ts';
 import { crashingService, service, toFiles } from '../../../../../support/stack-system.ts';
+import type { Member } from '../../../../../support/system.ts';
 import { until } from '../../../../../support/until.ts';
 import { readVolume, writeVolume } from '../../../../../support/volumes.ts';
 import { waitForClusterState } from '../../../membership/recovery-steps.ts';
