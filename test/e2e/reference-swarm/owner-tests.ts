@@ -44,12 +44,10 @@ export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerAct
     expect(await getSwarm().fetchPage()).toBe(`Hello from shop ${tag}, currency=EUR\n`);
   };
 
-  it('adopts the swarm without restarting a task, and changes only the database, for its pin', async () => {
+  it('adopts the swarm without changing a service or restarting a task', async () => {
     const readState = async () => ({
       containers: await listContainerIds(),
-      services: (await callDocker<any[]>(getSwarm().manager, 'GET', '/services')).filter(
-        ({ Spec }) => Spec.Name !== 'shop_db',
-      ),
+      services: await callDocker(getSwarm().manager, 'GET', '/services'),
     });
     const before = await readState();
     const report = await owner.adopt();
