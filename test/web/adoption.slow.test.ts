@@ -41,6 +41,7 @@ it.skipIf(browserSkipReason)('leads from the install command to an adopted swarm
   await dialog.getByRole('button', { name: /^Adopt/ }).click();
   await page.getByRole('heading', { name: 'Add it to production' }).waitFor();
   await page.getByRole('link', { name: 'Open the overview of production' }).waitFor();
+  expect((await system.graphql('{ clusters { protection } }')).clusters).toEqual([{ protection: 'FULL' }]);
   await page.getByText(`${worker.hostname} is in production`).waitFor();
 
   await page.goto(new URL('/nodes', getConsoleUrl(system)).href);

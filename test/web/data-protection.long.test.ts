@@ -12,13 +12,14 @@ it.skipIf(browserSkipReason)('turns data protection on, and overrides its refusa
   const pinButton = dialog.getByRole('row', { name: /^shop_db/ }).getByRole('button', { name: 'Pin' });
   await lab.goto('/');
   await page.getByRole('button', { name: 'Actions for test' }).click();
-  await page.getByRole('menuitem', { name: 'Data protection' }).click();
-  await dialog.getByRole('checkbox', { name: 'Protect data' }).check();
+  await page.getByRole('menuitem', { name: /^Protection/ }).click();
   await dialog.locator('[data-code=UNPINNED_DATA]').first().waitFor();
   expect(await findViolations(page)).toEqual([]);
-  await confirmAction(dialog, 'Change data protection', 'production');
+  await confirmAction(dialog, 'Turn on protection', 'production');
   expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
 
+  // Skep remembers that a user has removed the pin, so the next start is a risk.
+  await lab.perform('unpinService', { service: 'shop_db', override: ['PROTECTED_DATA'], reason: 'test' });
   await lab.perform('scaleService', { services: [{ service: 'shop_db', replicas: 0 }] });
   await lab.openService('shop_db');
   await page.getByRole('button', { name: 'Scale' }).click();

@@ -52,7 +52,7 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
     const { server, members } = swarm.system;
     [manager, home, spare] = [at(members, 0), at(members, 1), at(members, 2)];
     await swarm.createDatabase('db', home);
-    await swarm.succeed('updateCluster', { protectData: true });
+    await swarm.succeed('updateCluster', { protection: 'DATA' });
     await createPerform(server.url, server.adminKey)('createAccount', {
       name: 'alice',
       password,
@@ -109,6 +109,15 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
     await click(getRow(home), 'Activate');
     await confirm('');
     await swarm.waitForTasks('db', home);
+  });
+
+  it('is refused a drain that stops the database at the protection level FULL', async () => {
+    await swarm.succeed('updateCluster', { protection: 'FULL' });
+    await click(getRow(home), 'Drain');
+    await getDialog().getByText('Error: db would stop').waitFor();
+    expect(await getDialog().innerText()).toContain('Use a maintenance');
+    expect(await getDialog().getByRole('button', { name: 'Confirm' }).count()).toBe(0);
+    await page.keyboard.press('Escape');
   });
 
   it('misses nothing across a restart of the server', async () => {

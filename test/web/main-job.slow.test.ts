@@ -88,6 +88,9 @@ describe.skipIf(browserSkipReason)(
         fillForm: (dialog) => dialog.getByLabel('Cluster name').fill('north'),
       });
       expect(result).toBe('SUCCEEDED');
+      expect((await system.graphql('{ clusters { protection } }')).clusters).toEqual([
+        { protection: 'FULL' },
+      ]);
       await page.getByRole('button', { name: 'Not in a swarm 3' }).waitFor();
       for (const name of names.slice(1)) await select(name);
       expect(
@@ -198,6 +201,8 @@ describe.skipIf(browserSkipReason)(
       await confirmAction(page.getByRole('dialog'), 'Stop', 'not now');
       await page.getByRole('heading', { level: 1, name: `Tried to drain ${worker}` }).waitFor();
       await until(async () => (await nodeOf(worker)).availability === 'ACTIVE', 'it is active again', 30_000);
+      // In a protected cluster, this service would add a second risk to every later drain of the node.
+      await callDocker(at(system.members, 0).host, 'DELETE', '/services/slow');
     });
 
     it('preselects a graceful drain, and asks before a plain one leaves data behind', async () => {
@@ -219,10 +224,10 @@ describe.skipIf(browserSkipReason)(
       await dialog.locator('[data-code="LOCAL_DATA"]').waitFor();
       await dialog.getByRole('checkbox', { name: /^Give up the data on/ }).waitFor();
       await graceful.uncheck();
-      // The console has preselected data protection for this swarm.
+      // The console has preselected protection for this swarm.
       await dialog.locator('[data-code="PROTECTED_DATA"]').first().waitFor();
       await system.graphql(
-        'mutation { updateCluster(input: { cluster: "north", protectData: false }) { state } }',
+        'mutation { updateCluster(input: { cluster: "north", protection: NONE }) { state } }',
       );
       await page.keyboard.press('Escape');
       await openOptions(await chooseAction(page, `Actions for ${worker}`, 'Drain'));

@@ -52,11 +52,11 @@ export const createMutationAction = (
   const inputType = `${name.charAt(0).toUpperCase()}${name.slice(1)}Input`;
   const source = `mutation($input: ${inputType}!) { act: ${name}(input: $input) { ...OperationParts } } ${OperationPartsFragmentDoc}`;
   const document = source as unknown as ActionMutation<object>;
-  const { service } = input as { service?: string };
+  const { service, protection } = input as { service?: string; protection?: string };
   // These titles are a bare verb, and their steps name the service.
   const subject = !details.title && /^(pin|unpin|move)Service$/.test(name) ? (service ?? '') : '';
   return createAction(request, document, input as object, {
-    title: titles[name] ?? 'Apply',
+    title: protection === 'FULL' ? 'Turn on protection' : (titles[name] ?? 'Apply'),
     ...details,
     subject,
   });

@@ -22,7 +22,7 @@ import { plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
 import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
-import { ProtectDataField } from './protect-data-field.tsx';
+import { ProtectionField } from './protection-field.tsx';
 
 type ReportProps = { report: AdoptionReportFieldsFragment };
 
@@ -95,7 +95,7 @@ const AdoptDialog = ({
   onClose: () => void;
 }) => {
   const [newName, setNewName] = useState(name);
-  const [protectData, setProtectData] = useState(true);
+  const [isProtected, setProtected] = useState(true);
   const { data, errors, loading, reload } = useLiveQuery(
     AdoptionReportDocument,
     { cluster: id },
@@ -106,7 +106,11 @@ const AdoptDialog = ({
   const action = createAction(
     useRequest(),
     AdoptClusterDocument,
-    { cluster: id, name: newName.trim() || null, protectData },
+    {
+      cluster: id,
+      name: newName.trim() || null,
+      protection: isProtected ? ('FULL' as const) : ('NONE' as const),
+    },
     {
       title: 'Adopt',
       subject: name,
@@ -121,7 +125,7 @@ const AdoptDialog = ({
       {report && <ServiceSummary report={report} />}
       {report && <HostSummary report={report} onClose={onClose} />}
       {offer.field}
-      <ProtectDataField isOn={protectData} onChange={setProtectData} />
+      <ProtectionField isOn={isProtected} onChange={setProtected} />
       <TextField label="Name" value={newName} onChange={setNewName} />
     </ActionDialog>
   );

@@ -5,7 +5,6 @@ import {
   ForgetClusterDocument,
   RenameClusterDocument,
   RotateJoinTokenDocument,
-  UpdateClusterDocument,
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -18,7 +17,7 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Choice, TextField } from '../ui/field.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { JoinCommandDialog } from './join-command-dialog.tsx';
-import { ProtectDataField } from './protect-data-field.tsx';
+import { ProtectionDialog, protectionLabels } from './protection-dialog.tsx';
 import { type Role, roleChoices } from './roles.ts';
 import { TokenHistory } from './token-history.tsx';
 
@@ -40,25 +39,6 @@ const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) =>
   return (
     <ActionDialog action={action} onClose={onClose} isComplete={isComplete}>
       <TextField label="Name" value={newName} onChange={setNewName} required />
-    </ActionDialog>
-  );
-};
-
-const DataProtectionDialog = ({ cluster, onClose }: ClusterDialogProps) => {
-  const [protectData, setProtectData] = useState(cluster.protectData ?? false);
-  const action = createAction(
-    useRequest(),
-    UpdateClusterDocument,
-    { cluster: cluster.id, protectData },
-    {
-      title: 'Change data protection',
-      subject: `of ${cluster.name}`,
-      meaning: 'No task restarts. Only a pin keeps a service with its data when a node fails.',
-    },
-  );
-  return (
-    <ActionDialog action={action} onClose={onClose} isComplete={protectData !== cluster.protectData}>
-      <ProtectDataField isOn={protectData} onChange={setProtectData} />
     </ActionDialog>
   );
 };
@@ -102,7 +82,7 @@ const dissolvedActions = [{ title: 'Forget', permission: 'cluster:update', Conte
 const menuActions = {
   'join-command': { title: 'Show join command', permission: 'secret:reveal', Content: JoinCommandDialog },
   'rotate-token': { title: 'Rotate join token', permission: 'secret:rotate', Content: RotateTokenDialog },
-  'protect-data': { title: 'Data protection', permission: 'cluster:update', Content: DataProtectionDialog },
+  'protect-data': { title: 'Protection', permission: 'cluster:update', Content: ProtectionDialog },
   rename: { title: 'Rename', permission: 'cluster:update', Content: RenameDialog },
 } as const;
 
@@ -126,6 +106,8 @@ export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
         ...(isDissolved ? dissolvedActions : Object.values(menuActions)).map(
           ({ title, permission: requiredPermission, Content }) => ({
             title,
+            ...(Content === ProtectionDialog &&
+              cluster.protection && { text: protectionLabels[cluster.protection] }),
             disabledReason: checkPermission(requiredPermission),
             onChoose: () => open(Content),
           }),

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { InitClusterDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { ProtectDataField } from '../clusters/protect-data-field.tsx';
+import { ProtectionField } from '../clusters/protection-field.tsx';
 import { useRequest } from '../live/live.tsx';
 import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -37,7 +37,7 @@ export const CreateSwarmDialog = ({
   const [dataPath, setDataPath] = useState('');
   const [dataPort, setDataPort] = useState('');
   const [autolock, setAutolock] = useState(false);
-  const [protectData, setProtectData] = useState(true);
+  const [isProtected, setProtected] = useState(true);
   const [pools, setPools] = useState('');
   const [subnetSize, setSubnetSize] = useState('');
   const addressPools = pools.split(/[\s,]+/).filter(Boolean);
@@ -52,7 +52,7 @@ export const CreateSwarmDialog = ({
       dataPathAddr: trimOrNull(dataPath),
       dataPathPort: parseOptionalNumber(dataPort),
       autolock,
-      protectData,
+      protection: isProtected ? ('FULL' as const) : ('NONE' as const),
       defaultAddrPool: addressPools.length > 0 ? addressPools : null,
       subnetSize: addressPools.length > 0 ? parseOptionalNumber(subnetSize) : null,
     },
@@ -82,7 +82,7 @@ export const CreateSwarmDialog = ({
         value={advertise}
         onChange={setAdvertise}
       />
-      <ProtectDataField isOn={protectData} onChange={setProtectData} />
+      <ProtectionField isOn={isProtected} onChange={setProtected} />
       <FoldedFields summary="More options">
         <AddressField
           host={host}

@@ -5,6 +5,7 @@ import { OverviewQuorumDocument } from '../../generated/documents.ts';
 import { RecentChanges } from '../activity/recent.tsx';
 import { AdoptButton } from '../clusters/adopt-dialog.tsx';
 import { ClusterMenu } from '../clusters/cluster-menu.tsx';
+import { DataLevelNote } from '../clusters/data-level-note.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import { isWholeCluster, useSituation, type WholeClusterSummary } from '../frame/situation.tsx';
@@ -82,6 +83,7 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
           <ProblemList problems={advice} />
         </Section>
       )}
+      {cluster.protection === 'DATA' && <DataLevelNote cluster={cluster} />}
       <ReplacedClusters successor={id} />
       {!problems.some(({ kind }) => kind === 'NO_BACKUP') && (
         <section className="small quiet">

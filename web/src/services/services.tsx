@@ -106,12 +106,14 @@ export default () => {
       text={summarizeServices(rows)}
       actions={
         <>
-          <Button
-            disabledReason={permissionError}
-            onClick={() => openDialog((close) => <PinAllDialog cluster={cluster.id} onClose={close} />)}
-          >
-            Pin all
-          </Button>
+          {cluster.protection !== 'FULL' && (
+            <Button
+              disabledReason={permissionError}
+              onClick={() => openDialog((close) => <PinAllDialog cluster={cluster.id} onClose={close} />)}
+            >
+              Pin all
+            </Button>
+          )}
           <Button
             disabledReason={permissionError}
             onClick={() => openDialog((close) => <RebalanceDialog cluster={cluster} onClose={close} />)}
