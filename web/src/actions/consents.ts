@@ -66,20 +66,36 @@ export const moveConsentTexts: ConsentTexts = {
   LOCAL_DATA: { label: 'Accept the risk to the other services', missing },
 };
 
+const quorumText: ConsentText = {
+  label: 'Accept the risk to the quorum',
+  text: 'If this manager restarts now, the swarm cannot be managed until enough managers are back.',
+  missing: 'Confirm the risk to the quorum.',
+};
+
+type FailedGuard = LiveOperation['guards'][number];
+
+/** PROTECTED_SERVICE names either the services that stop, or the managers that a quorum lacks. */
+const stopsServices = ({ guard, subjects }: FailedGuard): boolean =>
+  guard === 'PROTECTED_SERVICE' && subjects.some(({ kind }) => kind === 'SERVICE');
+const risksQuorum = (failed: FailedGuard): boolean =>
+  failed.guard === 'PROTECTED_SERVICE' && !stopsServices(failed);
+
 /** @returns null if there is nothing to confirm. */
 export const findConsent = (dryRun: LiveOperation, texts: ConsentTexts = {}): Consent | null => {
   const guards = isOverridable(dryRun) ? dryRun.guards : [];
   const warnings = listWarningsToConfirm(dryRun).filter(needsConsent);
   const risks = [...guards, ...warnings].map(({ message }) => message);
   if (risks.length === 0) return null;
-  // A safety check about data repeats warnings, whose codes say more exactly what is accepted.
-  const isNamedByWarnings =
-    guards.every(({ guard }) => dataCodes.has(guard)) &&
-    (guards.length === 0 || dryRun.warnings.some(({ code }) => dataCodes.has(code)));
+  if (warnings.length === 0 && guards.every(risksQuorum)) return { ...quorumText, risks };
+  const codes: string[] = dryRun.warnings.map(({ code }) => code);
+  if (guards.some(stopsServices)) codes.push('SERVICE_STOPS');
+  // A safety check about data or stopped services repeats warnings, whose codes say more exactly what is accepted.
+  const isNamedByWarnings = guards.every(
+    (failed) =>
+      stopsServices(failed) || (dataCodes.has(failed.guard) && codes.some((code) => dataCodes.has(code))),
+  );
   const [first, ...others] = confirmationCodes.flatMap((code) =>
-    code !== 'MOVE_DOWNTIME' && dryRun.warnings.some((warning) => warning.code === code)
-      ? (texts[code] ?? defaultTexts[code])
-      : [],
+    code !== 'MOVE_DOWNTIME' && codes.includes(code) ? (texts[code] ?? defaultTexts[code]) : [],
   );
   if (first && isNamedByWarnings && others.every(({ label }) => label === first.label))
     return { ...first, risks };

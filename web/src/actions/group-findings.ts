@@ -70,10 +70,14 @@ const addToService = (
 
 const isServiceRow = ({ kind, detail }: FindingSubject): boolean => kind === 'SERVICE' && detail !== null;
 
+/** The title of these warnings says what a pin costs or why it ends, which the row of a service would leave out. */
+const pinCodes: ReadonlySet<string> = new Set(['PIN_ADDED', 'PIN_REMOVED']);
+
 /** A minor warning that says the same about several services is listed once, instead of in each row. */
 const isSharedNote = ({ code, isRisk, subjects }: CodedFinding): boolean =>
   !isRisk &&
   !explainsFate(code) &&
+  !pinCodes.has(code) &&
   subjects.length > 1 &&
   subjects.every(({ detail, nextStep }) => detail && detail === subjects[0]?.detail && !nextStep);
 
@@ -89,7 +93,8 @@ const fillRows = (
   const general: CodedFinding[] = [];
   for (const finding of findings) {
     if (finding.code === 'EVEN_MANAGERS' && losesFaultTolerance(findings)) continue;
-    const rows = isSharedNote(finding) ? [] : finding.subjects.filter(isServiceRow);
+    const rows =
+      isSharedNote(finding) || pinCodes.has(finding.code) ? [] : finding.subjects.filter(isServiceRow);
     const others = finding.subjects.filter((subject) => !rows.includes(subject));
     for (const subject of rows) addToService(services, finding, subject);
     // The rows replace the title, unless the finding is about other objects too, or about more than it lists.

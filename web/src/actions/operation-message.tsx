@@ -27,10 +27,10 @@ export const OperationMessage = ({
   const { data } = useLiveQuery(OperationProgressDocument, { id: started.id }, { topics: ['operation'] });
   const { id, action, state, cluster, targets, progress, failure, warnings } = data?.operation ?? started;
   const hasEnded = isFinal(state);
-  // A prune or rotation also succeeds if it leaves something out.
-  const retained = warnings.find(({ code }) =>
-    ['STAYS', 'ITEMS_SKIPPED', 'STILL_USED'].includes(code),
-  )?.message;
+  // A prune or rotation also succeeds if it leaves something out, and any operation if an automatic pin fails.
+  const retained =
+    warnings.find(({ code }) => ['STAYS', 'ITEMS_SKIPPED', 'STILL_USED'].includes(code))?.message ??
+    warnings.find(({ code }) => code === 'PIN_FAILED')?.title;
   const describe = (tense: VerbTense): string =>
     (!retained && phrases?.[tense]) || describeAction(action, targets, tense);
   useEffect(() => {

@@ -8,6 +8,7 @@ export const dataCodes: ReadonlySet<string> = new Set([...dataWarningCodes, 'PRO
 const leftBehindCodes = ['LOCAL_DATA', 'DATA_STAYS', 'PROTECTED_DATA'];
 const outageCodes = [
   'WORKLOAD_INCOMPLETE',
+  'PROTECTED_SERVICE',
   'SERVICE_STOPS',
   'PINNED_SERVICE',
   'UNPLACEABLE',

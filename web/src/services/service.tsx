@@ -53,7 +53,8 @@ const describeService = (service: ServiceSummary): string => {
 const describePin = (service: ServiceSummary): string => {
   const hosts = formatPinnedHosts(service);
   if (hosts === null) return '';
-  return service.pin?.isInEffect ? ` Pinned to ${hosts}.` : ` Its pin to ${hosts} is not in effect.`;
+  if (!service.pin?.isInEffect) return ` Its pin to ${hosts} is not in effect.`;
+  return service.pin.isAutomatic ? ` Pinned to ${hosts} automatically.` : ` Pinned to ${hosts}.`;
 };
 
 const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
@@ -102,7 +103,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
     >
       <StaleBanner services={[service]} />
       <ServiceProgress service={service} hasProblems={serviceProblems.length > 0} />
-      <ProblemsSection problems={serviceProblems} />
+      <ProblemsSection problems={serviceProblems} isOnSubjectPage />
       <Tabs
         label={`About ${name}`}
         tabs={[

@@ -25,7 +25,8 @@ const listPlaces = (services: readonly ServiceFacts[]): Place[] => {
         ...data,
         service: getNameInStack(service),
         hasTask,
-        isPinned: service.pin?.isInEffect === true,
+        isPinned:
+          service.pin?.isInEffect === true && service.pin.hosts.some(({ nodeId }) => nodeId === data.nodeId),
       };
       const key = `${data.source} ${data.nodeId}`;
       const other = places.get(key);
