@@ -1,13 +1,24 @@
 // The dialogs about the node of a database are short, hide no risk to data, and show which way is the safe one.
 import type { Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { LabHost } from '../../lab/host.ts';
 import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
-import { chooseAction, confirmAction, getConsent, waitForOutcome } from '../support/console-actions.ts';
-import { type DataConsole, startDataConsole } from '../support/data-console.ts';
+import {
+  chooseAction,
+  confirmAction,
+  getConsent,
+  openOptions,
+  waitForOutcome,
+} from '../support/console-actions.ts';
+import { type DataConsole, databaseFiles, startDataConsole } from '../support/data-console.ts';
+import { callDocker, changeNode, listNodes } from '../support/docker.ts';
 import { dataRisks, dialogViewport, expectConciseDialog } from '../support/node-dialog-checks.ts';
 import { gracefulCommand } from '../support/services.ts';
 import { until } from '../support/until.ts';
+import { readVolume, writeVolume } from '../support/volumes.ts';
+
+type EngineTask = { ServiceID: string; NodeID: string; DesiredState: string; Status: { State: string } };
 
 const monitor = {
   image: 'bb:1',
@@ -109,8 +120,8 @@ describe.skipIf(browserSkipReason)('the dialogs about the node of a database', (
         0,
       ),
     );
-    for (const protectData of [false, true]) {
-      await perform('updateCluster', { protectData });
+    for (const protection of ['NONE', 'DATA', 'FULL']) {
+      await perform('updateCluster', { protection });
       await lab.goto('/');
       await page
         .locator('[data-problem=NODE_DOWN]')
@@ -136,23 +147,202 @@ describe.skipIf(browserSkipReason)('the dialogs about the node of a database', (
   });
 });
 
-it.skipIf(browserSkipReason)(
-  'giving up data names its node, looks dangerous and is confirmed',
-  async ({ onTestFinished }) => {
-    const { cluster, page, home, other, faults, perform, stop } = await startDataConsole();
-    onTestFinished(stop);
-    await perform('setNodeAvailability', { cluster, nodes: [home.hostname], availability: 'PAUSE' });
-    await perform('updateService', { cluster, service: 'shop_db', forceUpdate: true });
-    const problem = page.locator('[data-problem=DATA_LEFT_BEHIND]');
-    await problem.getByRole('button', { name: 'Give up the data' }).click();
-    const dialog = page.getByRole('dialog', { name: `Give up the data on ${home.hostname}?` });
-    await dialog.getByText(`shop_db_data on ${home.hostname} is not copied to ${other.hostname}`).waitFor();
-    expect(await dialog.locator('button.risky').innerText()).toBe('Give up the data');
-    expect(await findViolations(page)).toEqual([]);
-    await dialog.getByLabel('Type shop_db to confirm').fill('shop_db');
-    await confirmAction(dialog, 'Give up the data', 'restored from the backup');
+// Each test continues where the one before it has ended.
+describe.skipIf(browserSkipReason)('a database that has left its data, and is then protected', () => {
+  const newerFiles = { rows: 'three\n' };
+  let lab: DataConsole;
+  let dialog: Locator;
+
+  const perform = async (mutation: string, input: object): Promise<void> =>
+    expect(await lab.perform(mutation, { cluster: lab.cluster, ...input })).toMatchObject({ failure: null });
+  const getProblem = (kind: string): Locator => lab.page.locator(`[data-problem=${kind}]`);
+  const getCopy = ({ hostname }: LabHost): Locator =>
+    dialog.getByRole('radio', { name: `The copy on ${hostname}` });
+  const openCopies = async (): Promise<void> => {
+    await getProblem('DATA_LEFT_BEHIND').getByRole('button', { name: 'Choose a copy' }).click();
+    await dialog.getByRole('heading', { name: 'Which copy should shop_db use?' }).waitFor();
+  };
+  const confirm = async (title: string): Promise<void> => {
+    expect(await findViolations(lab.page)).toEqual([]);
+    await confirmAction(dialog, title, 'test');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
-    await problem.waitFor({ state: 'detached' });
-    expect(faults).toEqual([]);
-  },
-);
+  };
+  const waitForDatabaseOn = (...hosts: LabHost[]): Promise<unknown> =>
+    until(async () => {
+      const manager = at(lab.system.members, 0).host;
+      const { ID } = await callDocker<{ ID: string }>(manager, 'GET', '/services/shop_db');
+      const nodes = await listNodes(manager);
+      const tasks = await callDocker<EngineTask[]>(manager, 'GET', '/tasks');
+      const hostnames = tasks
+        .filter((task) => task.ServiceID === ID && task.DesiredState === 'running')
+        .filter(({ Status }) => Status.State === 'running')
+        .map(({ NodeID }) => nodes.find((node) => node.ID === NodeID)?.Description.Hostname);
+      return hostnames.join() === hosts.map(({ hostname }) => hostname).join();
+    }, 'the engine runs the database there');
+  const leaveHome = async (): Promise<void> => {
+    const nodes = [lab.home.hostname];
+    await perform('updateCluster', { protection: 'NONE' });
+    await perform('unpinService', { service: 'shop_db' });
+    await perform('setNodeAvailability', { nodes, availability: 'PAUSE' });
+    await perform('updateService', { service: 'shop_db', forceUpdate: true });
+    await perform('setNodeAvailability', { nodes, availability: 'ACTIVE' });
+    await waitForDatabaseOn(lab.other);
+  };
+  const expectBothCopies = (): void =>
+    expect([lab.home, lab.other].map((host) => readVolume(host, 'shop_db_data'))).toEqual([
+      databaseFiles,
+      newerFiles,
+    ]);
+
+  beforeAll(async () => {
+    lab = await startDataConsole();
+    dialog = lab.page.getByRole('dialog');
+    // Only the database may have a problem with copies.
+    await perform('scaleService', { services: [{ service: 'shop_app', replicas: 0 }] });
+  });
+  afterEach(() => expect(lab.faults).toEqual([]));
+  afterAll(() => lab?.stop());
+
+  it('waits for the earlier copy while its node is down', async () => {
+    const { system, page, home, other } = lab;
+    const { agent } = at(
+      system.members.filter(({ host }) => host === home),
+      0,
+    );
+    await agent.stop();
+    await home.powerOff();
+    await waitForDatabaseOn(other);
+    writeVolume(other, 'shop_db_data', newerFiles);
+    await getProblem('DATA_LEFT_BEHIND').getByText(`When ${home.hostname} is up again`).waitFor();
+    expect(await getProblem('DATA_LEFT_BEHIND').getByRole('button').allInnerTexts()).toEqual([
+      'Choose a copy',
+      'Silence',
+    ]);
+    await openCopies();
+    await dialog.getByRole('radio', { name: /^The copy .* size unknown.* Used until \d\d:\d\d/ }).waitFor();
+    await dialog.getByRole('radio', { name: /^The copy .*: [\d.]+ \w*B Used since \d\d:\d\d/ }).waitFor();
+    await dialog.getByRole('button', { name: 'Use this copy' }).click();
+    await dialog.getByText('Choose a copy.').waitFor();
+    await getCopy(home).press('Space');
+    await dialog.getByRole('checkbox', { name: `Stop shop_db until ${home.hostname} can run it` }).check();
+    await confirm('Use this copy');
+    await waitForDatabaseOn();
+    await home.start();
+    await agent.start();
+    await waitForDatabaseOn(home);
+    await page.getByRole('button', { name: 'Choose a copy' }).waitFor({ state: 'detached' });
+    expectBothCopies();
+  });
+
+  it('returns to the earlier copy in a protected cluster, without a checkbox', async () => {
+    await leaveHome();
+    await perform('updateCluster', { protection: 'DATA' });
+    await lab.goto('/');
+    await openCopies();
+    await lab.page.keyboard.press('Space');
+    expect(await getCopy(lab.home).isChecked()).toBe(true);
+    await dialog.getByText(`stays in the volume shop_db_data on ${lab.other.hostname}`).waitFor();
+    expect(await dialog.locator('[type=checkbox], button.risky').count()).toBe(0);
+    await confirm('Use this copy');
+    await waitForDatabaseOn(lab.home);
+    await getProblem('DATA_LEFT_BEHIND').waitFor({ state: 'detached' });
+    expectBothCopies();
+  });
+
+  it('gives up the earlier copy, which names its node, looks dangerous and is confirmed', async () => {
+    await leaveHome();
+    await lab.goto('/');
+    await openCopies();
+    await lab.page.keyboard.press('ArrowDown');
+    expect(await getCopy(lab.other).isChecked()).toBe(true);
+    await dialog.getByText(`gives up the copy on ${lab.home.hostname}`).waitFor();
+    expect(await dialog.locator('button.risky').innerText()).toBe('Use this copy');
+    await dialog.getByLabel('Type shop_db to confirm').fill('shop_db');
+    await confirm('Use this copy');
+    await getProblem('DATA_LEFT_BEHIND').waitFor({ state: 'detached' });
+    await waitForDatabaseOn(lab.other);
+    expectBothCopies();
+  });
+
+  it('raises the level DATA to FULL, which pins the database', async () => {
+    const { page, other } = lab;
+    await perform('scaleService', { services: [{ service: 'shop_app', replicas: 2 }] });
+    await perform('updateCluster', { protection: 'DATA' });
+    await lab.goto('/');
+    await page.getByRole('button', { name: 'Turn on full protection' }).click();
+    await dialog.locator('[data-code=PIN_ADDED]').getByText(`shop_db stays on ${other.hostname}`).waitFor();
+    await dialog
+      .getByRole('row', { name: /^shop_app/ })
+      .locator('[data-code=UNPINNED_DATA]')
+      .waitFor();
+    await confirm('Turn on full protection');
+    await lab.openService('shop_db');
+    await page.getByText(`Pinned to ${other.hostname} automatically.`).waitFor();
+    await lab.goto('/activity');
+    await page
+      .locator('.history summary')
+      .filter({ hasText: /Cluster protection/ })
+      .getByText('Pinned shop_db')
+      .waitFor();
+  });
+
+  it('offers a pin, shared or disposable for the data that it does not pin', async () => {
+    const problem = getProblem('UNPINNED_DATA');
+    await lab.openService('shop_app');
+    await problem.getByRole('button', { name: /^Pin/ }).waitFor();
+    for (const kind of ['shared', 'disposable']) {
+      await problem.getByRole('button', { name: `Mark as ${kind}` }).click();
+      await confirm(`Mark as ${kind}`);
+      await problem.waitFor({ state: 'detached' });
+      const key = `skep.${kind}-volumes`;
+      const { Spec } = await callDocker<{ Spec: { Labels: object } }>(
+        at(lab.system.members, 0).host,
+        'GET',
+        '/services/shop_app',
+      );
+      expect(Spec.Labels).toMatchObject({ [key]: 'true', 'com.docker.stack.namespace': 'shop' });
+      if (kind === 'disposable') break;
+      const labels = { from: { Labels: { [key]: 'true' } }, spec: { Labels: {} } };
+      await perform('updateService', {
+        service: 'shop_app',
+        ...labels,
+        override: ['PROTECTED_DATA'],
+        reason: 'test',
+      });
+    }
+  });
+
+  it('reports the pin and the label that it has restored after changes with docker', async () => {
+    const { page, system, other } = lab;
+    const manager = at(system.members, 0).host;
+    await lab.openService('shop_db');
+    const { ID, Version, Spec } = await callDocker<any>(manager, 'GET', '/services/shop_db');
+    Spec.TaskTemplate.Placement.Constraints = ['node.role==worker'];
+    await callDocker(manager, 'POST', `/services/${ID}/update?version=${Version.Index}`, Spec);
+    await getProblem('PIN_NOT_IN_FILE')
+      .getByText(/add the line "- node\.labels\.skep\.pin/)
+      .waitFor();
+    const node = (await listNodes(manager)).find(
+      ({ Description }) => Description.Hostname === other.hostname,
+    );
+    await changeNode(manager, node?.ID ?? '', () => ({ Labels: {} }));
+    await getProblem('PIN_LABEL_RESTORED').getByRole('button', { name: 'Remove the pin' }).waitFor();
+    expect(await findViolations(page)).toEqual([]);
+    await waitForDatabaseOn(other);
+  });
+
+  it('names the stop of a service in the consent to a drain, and turns protection off', async () => {
+    const { page, other, system } = lab;
+    await lab.goto('/nodes');
+    await page.getByRole('table').getByRole('link', { name: other.hostname, exact: true }).click();
+    await openOptions(await chooseAction(page, `Actions for ${other.hostname}`, 'Drain'));
+    await dialog.getByRole('checkbox', { name: /^Graceful/ }).uncheck();
+    await dialog.locator('[data-code=PROTECTED_SERVICE]').waitFor();
+    await dialog.getByRole('checkbox', { name: /^Let these services stop/ }).check();
+    await dialog.getByLabel('Reason (required)').waitFor();
+    await lab.goto('/');
+    await chooseAction(page, 'Actions for test', 'Protection');
+    await confirm('Turn off protection');
+    expect((await system.graphql('{ clusters { protection } }')).clusters).toEqual([{ protection: 'NONE' }]);
+  });
+});

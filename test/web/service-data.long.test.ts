@@ -154,24 +154,3 @@ describe.skipIf(browserSkipReason)('the data of a service in the console', () =>
       .waitFor();
   });
 });
-
-// It has its own swarm, because the task that strays leaves a container on the other worker.
-it.skipIf(browserSkipReason)('moves a service back to its data with one button', async () => {
-  const { cluster, page, home, faults, perform, listHostnames, stop } = await startDataConsole();
-  onTestFinished(stop);
-  const nodes = [home.hostname];
-  await perform('setNodeAvailability', { cluster, nodes, availability: 'PAUSE' });
-  await perform('updateService', { cluster, service: 'shop_db', forceUpdate: true });
-  await perform('setNodeAvailability', { cluster, nodes, availability: 'ACTIVE' });
-  const problem = page.locator('[data-problem=DATA_LEFT_BEHIND]');
-  // While the node is paused, the problem has the button "Show command: Move it back" instead.
-  await problem.getByRole('button', { name: 'Move it back', exact: true }).click();
-  const dialog = page.getByRole('dialog');
-  await getConsent(dialog).check();
-  expect(await findViolations(page)).toEqual([]);
-  await confirmAction(dialog, 'Move it back', 'it has the rows');
-  expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
-  await problem.waitFor({ state: 'detached' });
-  expect(await listHostnames('shop_db')).toEqual(nodes);
-  expect(faults).toEqual([]);
-});

@@ -28,6 +28,7 @@ const createIdempotencyKey = (): string =>
 
 export const ActionDialog = ({
   action,
+  heading = `${`${action.title} ${action.subject}`.trim()}?`,
   children,
   aside,
   options,
@@ -35,6 +36,7 @@ export const ActionDialog = ({
   incompleteReason = 'Fill in the fields above first.',
   requiresReason = false,
   consentTexts,
+  isConsentImplied,
   getAlternative,
   renderNotice,
   renderObstacle,
@@ -42,6 +44,8 @@ export const ActionDialog = ({
   onClose,
 }: {
   action: Action;
+  /** By default, the title and the subject of the action as a question. */
+  heading?: string;
   /** Form fields in addition to the reason. */
   children?: ReactNode;
   /**
@@ -56,7 +60,9 @@ export const ActionDialog = ({
   /** Whether the mutation needs a reason even without an override. */
   requiresReason?: boolean;
   /** Replaces the wording of the checkbox that accepts a risk. */
-  consentTexts?: ConsentTexts | undefined;
+  consentTexts?: ConsentTexts | ((dryRun: LiveOperation) => ConsentTexts) | undefined;
+  /** Whether a choice in `children` already accepts the warnings of the dry run, so that they need no checkbox. */
+  isConsentImplied?: (dryRun: LiveOperation) => boolean;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Renders what the user has to know first about the dry run's result. */
@@ -111,7 +117,14 @@ export const ActionDialog = ({
   const displayedDryRun = lastDryRun?.dryRun ?? null;
   const dryRun = lastDryRun?.key === action.key ? lastDryRun.dryRun : null;
   const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
-  const consent = displayedDryRun && findConsent(displayedDryRun, consentTexts);
+  const isImplied = (displayedDryRun && isConsentImplied?.(displayedDryRun)) ?? false;
+  const consent =
+    displayedDryRun && !isImplied
+      ? findConsent(
+          displayedDryRun,
+          typeof consentTexts === 'function' ? consentTexts(displayedDryRun) : consentTexts,
+        )
+      : null;
   const isAccepted = consent?.risks.every((risk) => acceptedRisks.includes(risk)) ?? false;
   const overridden = isAccepted ? [...new Set(displayedDryRun?.guards.map(({ guard }) => guard))] : [];
   const isReasonRequired = requiresReason || overridden.length > 0;
@@ -209,7 +222,7 @@ export const ActionDialog = ({
   );
   return (
     <Dialog
-      title={`${`${action.title} ${action.subject}`.trim()}?`}
+      title={heading}
       text={action.meaning}
       onSubmit={() => void submit()}
       onClose={onClose}

@@ -1,8 +1,12 @@
 // Lists problems, worst first, each with its duration, its cause and a button for the next step.
+import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { type ProblemSummary, useSituation } from '../frame/situation.tsx';
 import { ReplaceButton } from '../hosts/replace-button.tsx';
+import { ChooseCopyButton } from '../problems/choose-copy-button.tsx';
+import { findCopySteps } from '../problems/copy-steps.ts';
 import { CrashLog, isCrash } from '../problems/crash-log.tsx';
+import { DataLabelButtons } from '../problems/data-label-buttons.tsx';
 import { isSelfExplanatory, StepButton } from '../problems/step-button.tsx';
 import { getSubjectHref } from '../problems/step-link.ts';
 import type { PlaceFilter } from '../session/grants.ts';
@@ -47,6 +51,8 @@ const NextStep = ({
 }) => {
   const { kind, subject, nextStep, alternativeStep } = problem;
   const variant = isFirst ? 'main' : undefined;
+  const copySteps = findCopySteps(problem);
+  if (copySteps) return <ChooseCopyButton problem={problem} steps={copySteps} variant={variant} />;
   const href = getSubjectHref(problem);
   // The page of a node that is down has a guide with all steps.
   const hasGuide = kind === 'NODE_DOWN' && alternativeStep !== null;
@@ -63,6 +69,14 @@ const NextStep = ({
       </LinkButton>
     )
   );
+};
+
+const AlternativeStep = ({ problem }: { problem: ProblemSummary }): ReactNode => {
+  const { kind, alternativeStep } = problem;
+  // The dialog that chooses a copy covers both steps.
+  if (!alternativeStep || findCopySteps(problem)) return null;
+  if (kind === 'UNPINNED_DATA' && alternativeStep.mutation) return <DataLabelButtons problem={problem} />;
+  return <StepButton problem={problem} step={alternativeStep} />;
 };
 
 /** Each one reads from an agent and writes an audit record. The others are on the pages of their services. */
@@ -182,7 +196,7 @@ export const ProblemList = ({
               {problem.kind === 'NODE_DOWN' && alternativeStep?.view?.kind === 'NODE_DECOMMISSION' && (
                 <ReplaceButton nodeId={problem.subject.id} />
               )}
-              {alternativeStep && <StepButton problem={problem} step={alternativeStep} />}
+              <AlternativeStep problem={problem} />
               <SilenceButton problem={problem} />
             </div>
           </li>

@@ -6,7 +6,6 @@ import { lazyComponent } from '../frame/lazy-component.tsx';
 import type { ProblemStep, StepOrigin } from './step-link.ts';
 
 const AcceptDataDialog = lazyComponent(() => import('../hosts/accept-data-dialog.tsx'));
-const GiveUpDialog = lazyComponent(() => import('../local-data/give-up-dialog.tsx'));
 const MoveDataDialog = lazyComponent(() => import('../nodes/move-data-dialog.tsx'));
 const RecoveryDialog = lazyComponent(() => import('../clusters/recovery-dialog.tsx'));
 const ReplaceDialog = lazyComponent(() => import('../hosts/replace-dialog.tsx'));
@@ -37,15 +36,6 @@ export const findStepDialog = (
       render: (close) => (
         <AcceptDataDialog cluster={clusterId} nodeId={nodeId} serviceIds={serviceIds} onClose={close} />
       ),
-    };
-  }
-  // With `to`, the mutation accepts a copy of the data.
-  if (mutation?.name === 'acceptDataMove' && !(mutation.input as { to?: string }).to) {
-    const { service } = mutation.input as { service: string };
-    return {
-      label: 'Give up the data',
-      permission: 'service:write',
-      render: (close) => <GiveUpDialog cluster={clusterId} service={service} onClose={close} />,
     };
   }
   if (mutation?.name === 'decommissionNodes' && (mutation.input as { moveData?: boolean }).moveData) {
