@@ -1,6 +1,8 @@
 // The first tasks of an owner on the reference swarm, for the command line and the console. The engines judge each one.
 import { expect, it } from 'vitest';
 import { type ReferenceSwarm, stackNames } from '../../../lab/reference/swarm.ts';
+import { addPin } from '../../../shared/service-pins.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { callDocker } from '../../support/docker.ts';
 import { until } from '../../support/until.ts';
 
@@ -8,6 +10,8 @@ import { until } from '../../support/until.ts';
 export type OwnerActions = {
   /** Adds the hosts, then adopts the swarm. @returns the report of the adoption. */
   adopt(): Promise<string>;
+  /** The services that `adopt` pins, because it selects the protection level FULL. */
+  pinnedServices?: readonly string[];
   deploy(stack: string, tag: number): Promise<unknown>;
   restart(service: string): Promise<unknown>;
   rollBack(stack: string): Promise<unknown>;
@@ -20,6 +24,8 @@ const services = ['proxy_nginx', 'shop_app', 'ops_monitor'];
 
 /** Three rollouts share the machine with three browser windows and the engines of other tests. */
 const rolloutOptions = { timeout: 400_000 };
+
+type EngineService = { Spec: ServiceSpec };
 
 export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerActions): void => {
   const listContainerIds = async (service?: string): Promise<string[]> =>
@@ -44,14 +50,23 @@ export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerAct
     expect(await getSwarm().fetchPage()).toBe(`Hello from shop ${tag}, currency=EUR\n`);
   };
 
-  it('adopts the swarm without changing a service or restarting a task', async () => {
+  it('adopts the swarm without restarting a task, or changing a service other than by its pin', async () => {
     const readState = async () => ({
       containers: await listContainerIds(),
-      services: await callDocker(getSwarm().manager, 'GET', '/services'),
+      services: await callDocker<EngineService[]>(getSwarm().manager, 'GET', '/services'),
     });
     const before = await readState();
     const report = await owner.adopt();
-    expect(await readState()).toEqual(before);
+    const after = await readState();
+    const isPinned = ({ Spec }: EngineService): boolean =>
+      owner.pinnedServices?.includes(Spec.Name ?? '') ?? false;
+    expect(after.containers).toEqual(before.containers);
+    expect(after.services.filter((service) => !isPinned(service))).toEqual(
+      before.services.filter((service) => !isPinned(service)),
+    );
+    expect(after.services.filter(isPinned).map(({ Spec }) => Spec)).toEqual(
+      before.services.filter(isPinned).map(({ Spec }) => addPin(Spec, false)),
+    );
     expect(countRuns()).toEqual({ db: 1, migrate: 1, backup: 0, cleanup: 1 });
     for (const stack of stackNames) expect(report).toContain(stack);
     expect(report).not.toContain('skep host add');
