@@ -56,7 +56,7 @@ const isOn = ({ nodeId, record }: DataPlace, { id }: NodeObservation): boolean =
 const findGlobalExposure = (eligible: NodeObservation[], data: DataPlace[]): Exposure =>
   eligible.some((node) => data.some((place) => isOn(place, node)))
     ? noExposure
-    : { nodes: eligible, data, isCertain: true };
+    : { nodes: eligible.filter(({ availability }) => availability === 'ACTIVE'), data, isCertain: true };
 
 const findExposure = (
   state: ClusterState,

@@ -241,8 +241,11 @@ describe.each(['DATA', 'FULL'])('at the level %s', (protection) => {
       await expectSuccess(unlabel(home, name));
       await waitForTaskState(name, 'SHUTDOWN');
       await expectRefusal(label(other, name), name);
-      await expectSuccess(label(home, name));
+      await expectSuccess(setAvailability(other, 'DRAIN'));
       await expectSuccess(label(other, name));
+      await expectRefusal(setAvailability(other, 'ACTIVE'), name);
+      await expectSuccess(label(home, name));
+      await expectSuccess(setAvailability(other, 'ACTIVE'));
       await swarm.waitForTasks(name, home, other);
       await expectSuccess(setAvailability(home, 'DRAIN'));
     });
