@@ -10,6 +10,7 @@ import {
   type DataRecord,
 } from '../../../../../../server/swarm/services/data/inventory/record.ts';
 import { listDataPlaces as listPinPlaces } from '../../../../../../server/swarm/services/data/pins/data-places.ts';
+import { parseSettableFields } from '../../../../../../server/swarm/services/swarm-service.ts';
 
 export type Situation = {
   records: DataRecord[];
@@ -73,7 +74,11 @@ export const readAnswers = async (situation: Situation) => {
   }));
   const service = toImpactService('id', spec);
   const specs = new Map([['id', service]]);
-  const read = { service: { id: 'id', name: 'db', replicas }, stored: { spec }, tasks };
+  const read = {
+    service: { ...parseSettableFields(spec), id: 'id', name: 'db', replicas },
+    stored: { spec },
+    tasks,
+  };
   const listOfService = (id: string): DataRecord[] =>
     records.filter(({ clusterId, serviceId }) => clusterId === id && serviceId === 'id');
   const dataTracker = {
