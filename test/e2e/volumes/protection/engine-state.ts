@@ -2,7 +2,6 @@
 import { callDocker } from '../../../support/docker.ts';
 import type { EngineTask } from '../../../support/services.ts';
 import type { Member } from '../../../support/system.ts';
-import { readRows } from '../lab.ts';
 import { getHostname } from '../model.ts';
 import type { DataService, Round } from './round.ts';
 
@@ -88,9 +87,7 @@ export const isSettled = (state: EngineState, service: DataService): boolean => 
  */
 export const listTasksWithoutData = (round: Round, state: EngineState, service: DataService): string[] => {
   const { name, id, kind } = service;
-  const homes = round.lab.workers
-    .filter((worker) => readRows(worker, name).length > 0)
-    .map((worker) => getNode(state, worker));
+  const homes = [...service.workersWithRows].map((worker) => getNode(state, worker));
   const isAddition = ({ CreatedAt }: Task): boolean =>
     kind === 'global' &&
     homes.some(

@@ -11,7 +11,8 @@ export type Request = {
   input: object;
   /** Changes a copy of the state as far as the request lets services run on further nodes. */
   widen?(state: EngineState): void;
-  dropsVolume?: true;
+  /** It drops a volume or may conflict with a pin, so it can be refused wherever the service may run. */
+  mayBeRefused?: boolean;
 };
 
 /** The level FULL refuses to leave a service without a task, which is how most of the risks begin. */
@@ -54,9 +55,11 @@ const updateService = ({ name }: DataService, text: string, fields: object): Req
 
 const toggleConstraint = (state: EngineState, service: DataService): Request => {
   const [own, any] = [toLabelConstraint(service.name), 'node.role==worker'];
-  const constraint = getSpec(state, service).TaskTemplate.Placement.Constraints.includes(own) ? any : own;
+  const { Constraints } = getSpec(state, service).TaskTemplate.Placement;
+  const constraint = Constraints.includes(own) ? any : own;
   return {
     ...updateService(service, `require ${constraint} for`, { constraints: [constraint] }),
+    mayBeRefused: constraint === own && Constraints.some((text) => text.includes('skep.pin.')),
     widen: (copy) => {
       const { Placement } = getSpec(copy, service).TaskTemplate;
       Placement.Constraints = Placement.Constraints.map((text) => (text === own ? any : text));
@@ -79,7 +82,7 @@ export const pickRequest = ({ lab, random }: Round, state: EngineState, service:
     updateService(service, 'restart', { forceUpdate: true }),
     toggleConstraint(state, service),
     replicas === undefined || random.below(3) === 0
-      ? { ...updateService(service, 'mount another volume in', { mounts }), dropsVolume: true }
+      ? { ...updateService(service, 'mount another volume in', { mounts }), mayBeRefused: true }
       : updateService(service, replicas === 0 ? 'start' : 'stop', { replicas: 1 - replicas }),
   ];
   return random.pick([toggleLabel, toggleLabel, toggleAvailability, random.pick(serviceRequests)]);

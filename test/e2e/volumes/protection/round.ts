@@ -17,8 +17,10 @@ export type DataService = {
   kind: (typeof serviceKinds)[number];
   id: string;
   name: string;
-  /** The worker on which it first ran. Only a global service gets data on others too. */
+  /** The worker on which it first ran. */
   home: Member;
+  /** The workers that have its rows. Only a global service gets further ones. */
+  workersWithRows: Set<Member>;
 };
 
 export type Round = {
@@ -58,7 +60,7 @@ const settings = {
 const startService = async (
   lab: Lab,
   level: Level,
-  { kind, name, home }: Omit<DataService, 'id'>,
+  { kind, name, home }: Pick<DataService, 'kind' | 'name' | 'home'>,
 ): Promise<DataService> => {
   await callDocker(home.host, 'POST', '/volumes/create', { Name: name });
   writeRow(home, 'first', name);
@@ -88,7 +90,7 @@ const startService = async (
     90_000,
     100,
   );
-  return { kind, id, name, home };
+  return { kind, id, name, home, workersWithRows: new Set([home]) };
 };
 
 export const startRound = async (lab: Lab, random: Random, level: Level, number: number): Promise<Round> => {

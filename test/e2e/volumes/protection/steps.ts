@@ -27,7 +27,7 @@ const isHarmless = ({ services }: Round, before: EngineState, requests: readonly
   for (const { widen } of requests) widen?.(state);
   const staysHome = (service: DataService): boolean =>
     state.nodes.every((node) => node === getNode(state, service.home) || !isEligible(state, service, node));
-  return services.every(staysHome) && !requests.some(({ dropsVolume }) => dropsVolume);
+  return services.every(staysHome) && !requests.some(({ mayBeRefused }) => mayBeRefused);
 };
 
 /** Sends the requests at once. */
@@ -40,7 +40,7 @@ const send = async (round: Round, pick: (state: EngineState) => Request[]): Prom
   const text = requests.map((request, index) => `${request.text}: ${outcomes[index]?.state}`).join(' | ');
   for (const { state, failure } of outcomes) {
     expect(['SUCCEEDED', 'REFUSED'], `${text}: ${failure?.message}`).toContain(state);
-    if (isHarmless(round, before, requests)) expect(failure, `a needless refusal: ${text}`).toBeNull();
+    if (isHarmless(round, before, requests)) expect.soft(failure, `a needless refusal: ${text}`).toBeNull();
   }
   return { text };
 };
@@ -136,6 +136,8 @@ export const checkEngines = async (round: Round, excused?: DataService): Promise
   for (const { ID, NodeID } of state.tasks) if (NodeID) round.checkedTaskIds.add(ID);
   for (const service of services.filter(({ kind }) => kind === 'global'))
     for (const worker of round.lab.workers)
-      if (listRunningTasks(state, service).some(({ NodeID }) => NodeID === getNode(state, worker).ID))
+      if (listRunningTasks(state, service).some(({ NodeID }) => NodeID === getNode(state, worker).ID)) {
         writeRow(worker, 'next', service.name);
+        service.workersWithRows.add(worker);
+      }
 };
