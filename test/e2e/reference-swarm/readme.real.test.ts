@@ -1,7 +1,7 @@
 // Follows the README on the reference swarm, with the command line.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { readShellBlocks } from '../../support/doc-commands.ts';
+import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { snippet } from '../../support/snippets.ts';
@@ -40,6 +40,7 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
 
   defineOwnerTests(() => installation.swarm, {
     adopt: () => adoptWithCli(installation, { protection: '--protect' }),
+    pinnedServices: ['shop_db'],
     deploy: (stack, tag) => deployWithCli({ ...installation, run: runWithoutQuestion }, stack, tag),
     restart: (service) => runWithoutQuestion(`skep service update --force ${service}`),
     rollBack: (stack) => runWithoutQuestion(`skep stack rollback ${stack}`),
@@ -48,6 +49,11 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
       const { out } = await run(`skep service ps --quiet --filter desired-state=running ${service}`);
       await run(`skep exec -i ${at(out.split('\n'), 0)} sh`, `${line}\n`);
     },
+  });
+
+  it('needs one command to adopt and protect the swarm', () => {
+    const block = at(readShellBlocks('README.md', '## Connect your swarm'), 1);
+    expect(findCommands(block, 'skep ')).toEqual(['skep cluster adopt --name production --protect']);
   });
 
   it('refuses no dry run of an image update, because the database is pinned', async () => {

@@ -142,6 +142,7 @@ describe('the allow-list of the projection', () => {
         "ServiceEdge.cursor itself",
         "ServiceEdge.node itself",
         "ServicePin.hosts now",
+        "ServicePin.isAutomatic now",
         "ServicePin.isInEffect now",
         "ServiceRunStatus.nextRunAt itself",
         "ServiceRunStatus.state itself",
