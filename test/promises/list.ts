@@ -552,15 +552,15 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
   },
   {
     statement:
-      'In a cluster that protects its data, a change that may start a service without its data is refused for every caller, unless it is overridden with a reason.',
+      'In a protected cluster, a change that may start a service without its data is refused for every caller, unless it is overridden with a reason. That includes two requests at once.',
     tests: [
       {
         test: 'test/promises/protected-data.slow.test.ts',
         name: 'refuses each mutation that would start a service without its data',
         broken: {
-          file: 'server/swarm/nodes/impact/warnings.ts',
-          find: "dataRisk: 'STARTS_WITHOUT_DATA',",
-          replace: '',
+          file: 'server/swarm/services/data/protection/rule.ts',
+          find: 'return { guards: mergeGuards(added) };',
+          replace: 'return {};',
         },
       },
     ],

@@ -53,6 +53,8 @@ export const expectDataProtected = async (options: Options): Promise<void> => {
     async () => !(await graphql('{ clusters { watcher { stale } } }')).clusters[0].watcher.stale,
     'the server has read the cluster',
   );
+  // Only the level FULL adds pins and refuses to stop a service.
+  expect(await graphql('{ clusters { protection } }')).toEqual({ clusters: [{ protection: 'DATA' }] });
   // The maintenance of the release is still open.
   const override = ['CONCURRENT_DRAIN'];
   const drain = { cluster, nodes: [data?.source.hostname], dryRun: true, override, reason: 'a test' };
