@@ -59,7 +59,23 @@ export const createDataTracker = async (
 
   const listReadableClusters = (): Cluster[] =>
     clusters.list().filter(({ id, readError }) => !readError && state.readAt(id).tasks !== null);
+  let globalTaskIds = new Set<string>();
+  /** Only a scan records the volumes of a global service, and its node may fail before the next regular one. */
+  const scanNewGlobalTasks = (): void => {
+    const ids = listReadableClusters()
+      .filter(protectsData)
+      .flatMap(({ id }) =>
+        state
+          .services(id)
+          .filter(({ mode, mounts }) => mode === 'GLOBAL' && mounts.length > 0)
+          .flatMap((service) => state.tasks(id, service.id))
+          .flatMap((task) => (task.state === 'RUNNING' ? task.id : [])),
+      );
+    if (ids.some((id) => !globalTaskIds.has(id))) scanLoop.wake();
+    globalTaskIds = new Set(ids);
+  };
   const followChanges = async (): Promise<void> => {
+    scanNewGlobalTasks();
     await followHosts(deps);
     for (const cluster of listReadableClusters()) await follower.examineCluster(cluster);
   };

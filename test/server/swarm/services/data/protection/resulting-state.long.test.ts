@@ -234,6 +234,22 @@ describe.each(['DATA', 'FULL'])('at the level %s', (protection) => {
       await expectSuccess(updateMounts(name, [toMount(name), toMount('logs', { Target: '/logs' })]));
     });
 
+    it('keeps its volume while its only node is Down', async () => {
+      const name = await startService('global-down', global);
+      const mounts = [{ type: 'VOLUME', source: name, target: '/data' }];
+      const preview = await swarm.dryRun('createService', { name: 'new', image: 'bb:1', mounts });
+      expect(findWarning(preview, 'LOCAL_DATA')).toBeDefined();
+      await Promise.all([home.agent.end(), home.host.powerOff()]);
+      try {
+        await waitForNode(home, 'DOWN');
+        await expectRefusal(updateMounts(name, [toMount('typo')]), `volume ${name}`);
+      } finally {
+        await home.host.start();
+        await home.agent.start();
+        await waitForNode(home, 'READY');
+      }
+    });
+
     it('keeps a node with its data, and may gain a node', async () => {
       const name = await startService('global-node', global);
       const elsewhere = { constraints: [`node.hostname==${other.host.hostname}`] };
