@@ -57,6 +57,19 @@ const settings = {
   periodic: { command: ['sh', '-c', 'sleep 1; exit 0'], labels: { 'skep.kind': 'periodic' } },
 };
 
+/** The preview of a new service scans the hosts, which Skep otherwise does a moment after the task has started. */
+const isVolumeOfRunningTask = async (
+  lab: Lab,
+  source: string,
+  tasks: { state: string }[],
+): Promise<boolean> => {
+  if (!tasks.some(({ state }) => state === 'RUNNING')) return false;
+  const mounts = [{ type: 'VOLUME', source, target: '/data' }];
+  const input = { name: 'preview', image: 'bb:1', resolveImage: false, mounts, dryRun: true };
+  const { warnings } = await lab.perform('createService', input);
+  return warnings.some(({ code, message }) => code === 'LOCAL_DATA' && message.includes(`volume ${source}`));
+};
+
 const startService = async (
   lab: Lab,
   level: Level,
@@ -79,10 +92,10 @@ const startService = async (
   await until(
     async () => {
       const { service } = await lab.system.graphql(
-        `{ service(id: "${id}") { constraints data { source } } }`,
+        `{ service(id: "${id}") { constraints data { source } tasks { state } } }`,
       );
       // A global service gets neither a home nor a pin.
-      if (kind === 'global') return service !== null;
+      if (kind === 'global') return isVolumeOfRunningTask(lab, name, service.tasks);
       expect(service.data).toEqual([{ source: name }]);
       return level === 'DATA' || kind === 'periodic' || service.constraints.join().includes('skep.pin.');
     },

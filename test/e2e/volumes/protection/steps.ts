@@ -53,7 +53,7 @@ export const steps = {
   pair: (round, service) =>
     send(round, (state) => [pickRequest(round, state, service), pickRequest(round, state, service)]),
   /** The second request does not wait for the engines to act on the first. */
-  sequence: async (round, service) => {
+  sequence: async (round, service): Promise<StepResult> => {
     const first = await send(round, (state) => [pickRequest(round, state, service)]);
     const second = await send(round, (state) => [pickRequest(round, state, service)]);
     return { text: `${first.text}, then ${second.text}` };
