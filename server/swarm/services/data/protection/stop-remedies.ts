@@ -5,11 +5,13 @@ import { mutationStep, nextStep, viewStep } from '../../../../platform/next-step
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
+import { hasLocalData } from '../../../nodes/impact/local-data.ts';
 import { suggestMaintenance } from '../../../nodes/impact/remedies.ts';
 import { toNodeReference } from '../../../nodes/node-reference.ts';
 import { matchesAllConstraints } from '../../../tasks/constraints.ts';
 import type { CachedService } from '../../state.ts';
 import { formatConstraints, listLastingConflicts } from '../pins/rules.ts';
+import { listCachedMounts } from '../service-data.ts';
 
 /** `nodes` are the requested ones, as they are afterwards. */
 export type NodeRequest = { nodes: readonly NodeObservation[]; isRemoval: boolean };
@@ -57,7 +59,9 @@ export const suggestAvoidingStop = (
   const matches = (node: NodeObservation | undefined): boolean =>
     node !== undefined && matchesAllConstraints(constraints, node);
   const own = nodes.filter(({ id }) => matches(cluster.nodes.get(id)));
-  const others = [...cluster.nodes.values()].filter(
+  // Only a pin ensures that another node which matches has the data of the service.
+  const needsItsNode = !followsPin(service) && hasLocalData({ mounts: listCachedMounts(service, []) });
+  const others = (needsItsNode ? [] : [...cluster.nodes.values()]).filter(
     (node) => matches(node) && !own.some(({ id }) => id === node.id),
   );
   const drained = own.filter(({ availability }) => availability === 'DRAIN');
