@@ -112,8 +112,8 @@ const createProblem = async (step: RunStep, node: string, cluster: string): Prom
     `createService(input: { ${inCluster}, name: "shop", image: "bb:1", command: ${toLiteral(['sh', '-c', shopScript])}, replicas: 2, constraints: ["node.labels.ssd == yes"], endpointMode: DNSRR, updateConfig: { monitorSeconds: 1 }, reason: "the shop opens" })`,
   );
   await step(
-    `Remove the label ssd from ${node}`,
-    `updateNodeLabels(input: { ${inCluster}, nodes: ${toLiteral([node])}, remove: ["ssd"], reason: "relabel after disk swap" })`,
+    `Remove the label ssd from ${node}, overriding the check that protects shop`,
+    `updateNodeLabels(input: { ${inCluster}, nodes: ${toLiteral([node])}, remove: ["ssd"], override: [PROTECTED_SERVICE], reason: "relabel after disk swap" })`,
   );
 };
 
