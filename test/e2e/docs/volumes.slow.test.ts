@@ -21,7 +21,7 @@ skep node update --availability active web-3`,
 
   await prepare(
     shell,
-    'skep service create --name uploads --mount type=bind,source=/srv/uploads,target=/data nginx:alpine',
+    'skep service create --name uploads --replicas 2 --replicas-max-per-node 1 --mount source=uploads,target=/data nginx:alpine',
   );
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Pin a service to its data' });
   expect(await prepare(shell, 'skep service update --force shop_db --dry-run')).toContain('pinned to web-2');
