@@ -75,7 +75,9 @@ describe.skipIf(engines.kind !== 'real')(`a protected replica between two tasks 
     await killTask();
     await waitForTask('ready', 'ready');
     // With this label any earlier, Swarm could have assigned the next task to the other node.
-    await run(`node update --label-add tier=db ${other}`);
+    const addLabel = `node update --label-add tier=db ${other}`;
+    await expectRefusal(addLabel);
+    await run(`${addLabel} --override protected-data --reason test`);
     await expectRefusal(`drain ${home}`);
     await expectRefusal(`drain --graceful ${home}`);
     await expectRefusal(`node update --label-rm tier ${home}`);

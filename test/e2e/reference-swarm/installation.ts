@@ -124,7 +124,8 @@ export const adoptWithCli = async (
 export const setImageTags = (text: string, tag: number): string =>
   text.replaceAll(/(\/(?:nginx|shop|busybox)):\d/g, `$1:${tag}`);
 
-export const dataWarning = /without its data|anonymous volume|two tasks/;
+/** Matches the risks that a change adds, and not the reminder that a service still has no pin. */
+export const dataWarning = /(?<!can still start \S+ )without its data|anonymous volume|two tasks/;
 
 export const deployWithCli = async (
   { swarm, run }: Installation,

@@ -62,10 +62,5 @@ export const warnAboutUndecidedServices = (
       .filter(
         ({ hostId, hasOptOut, service }) => hostId === null && !hasOptOut && !hasFinished(deps, service),
       ),
-    [
-      nextStep(
-        'Once this change is made, choose a pin, shared storage or disposable data',
-        skep.listProblems(),
-      ),
-    ],
+    [nextStep('Choose a pin, shared storage or disposable data', skep.listProblems())],
   );
