@@ -326,7 +326,9 @@ describe.skipIf(browserSkipReason)('a database that has left its data, and is th
       ({ Description }) => Description.Hostname === other.hostname,
     );
     await changeNode(manager, node?.ID ?? '', () => ({ Labels: {} }));
-    await getProblem('PIN_LABEL_RESTORED').getByRole('button', { name: 'Remove the pin' }).waitFor();
+    await getProblem('PIN_LABEL_RESTORED')
+      .getByText(/Make your tools keep the node labels/)
+      .waitFor();
     expect(await findViolations(page)).toEqual([]);
     await waitForDatabaseOn(other);
   });
