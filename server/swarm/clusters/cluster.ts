@@ -1,5 +1,6 @@
 // The cached model of a cluster, and the values that are derived from it for events.
 
+import type { NodeFaults } from './health/node-faults.ts';
 import type { NodeHealth } from './health/node-health.ts';
 import { computeQuorum, getCurrentQuorum, isRaftMember, type Quorum } from './health/quorum.ts';
 import type { NodeObservation, SwarmObservation } from './observe/observation.ts';
@@ -70,6 +71,7 @@ export type ObservedNode = NodeObservation & {
   hostId: string | null;
   /** The diagnosis that was published last. */
   health: NodeHealth;
+  faults?: NodeFaults;
 };
 
 /**

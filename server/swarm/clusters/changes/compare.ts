@@ -62,6 +62,7 @@ const mergeObservation = (
     downSince: getDownSince(before, observed),
     hostId: before?.hostId ?? null,
     health: before?.health ?? getInitialHealth(observed),
+    ...(before?.faults && { faults: before.faults }),
   };
 };
 

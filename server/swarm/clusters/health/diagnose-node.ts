@@ -14,6 +14,7 @@ import {
 import { findSuccessor } from '../successor.ts';
 import { findAddressChange, findHostFault, type HostFault } from './host-faults.ts';
 import { listManagers } from './manager-states.ts';
+import { getMainFault } from './node-faults.ts';
 import { type Diagnosis, type HealthCause, healthy } from './node-health.ts';
 import { computeQuorum } from './quorum.ts';
 import { reportsNoLeader } from './read-errors.ts';
@@ -117,7 +118,10 @@ const diagnoseReady = (evidence: Evidence): Diagnosis => {
   const { node, host, fault } = evidence;
   if (fault === 'AGENT_SILENT' || fault === 'ENGINE_DOWN') return { state: 'IMPAIRED', cause: fault };
   if (isLeftFromRecovery(evidence)) return { state: 'IMPAIRED', cause: 'FORMER_MANAGER' };
-  if (!isListedUnreachable(node)) return healthy;
+  if (!isListedUnreachable(node)) {
+    const cause = getMainFault(node.faults)?.cause;
+    return cause ? { state: 'IMPAIRED', cause } : healthy;
+  }
   if (fault === null && !host?.report?.swarm?.controlAvailable)
     return { state: 'IMPAIRED', cause: isReconnecting(evidence) ? 'RESTARTED' : 'NOT_MANAGER' };
   return { state: 'IMPAIRED', cause: findIsolationCause(evidence, 'MANAGER_UNREACHABLE') };

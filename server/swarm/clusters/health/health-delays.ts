@@ -39,6 +39,12 @@ export const getHealthDelayMs = (
   if (state === 'UNKNOWN' && cause === node.health.cause)
     return getSilenceDelayMs(cluster, hasConnectedManager);
   switch (cause) {
+    // A watcher confirms these before it stores them.
+    case 'DATA_PATH_BLOCKED':
+    case 'GOSSIP_BROKEN':
+    case 'PATH_MTU_LOW':
+    case 'TASKS_REJECTED':
+    case 'DISK_FULL':
     case null:
       return 0;
     case 'AWAITING_HEARTBEAT':

@@ -2,8 +2,8 @@
 import type { NodeObservation } from '../observe/observation.ts';
 
 export const healthStates = {
-  HEALTHY: 'The managers list the node as Ready, and its agent, if it has one, reports no fault.',
-  IMPAIRED: 'The node runs its tasks, but it fails as a manager, or Skep cannot reach its engine.',
+  HEALTHY: 'The managers list the node as Ready, and Skep knows of no fault of its engine, network, tasks or disk.',
+  IMPAIRED: 'The node is Ready, but its overlay network is broken, it rejects tasks, its disk is full, it fails as a manager, or Skep cannot reach its engine.',
   DOWN: 'The node does not take part in the swarm.',
   UNKNOWN: 'Skep can confirm neither that the node works nor that it is down.',
 } as const;
@@ -26,6 +26,11 @@ export const healthCauses = {
   MANAGER_UNREACHABLE: 'the other managers cannot reach it',
   NOT_MANAGER: 'its engine does not work as a manager',
   FORMER_MANAGER: 'it was a manager before a recovery, and no longer works as one',
+  DATA_PATH_BLOCKED: 'the traffic of overlay networks between it and other nodes is blocked',
+  GOSSIP_BROKEN: 'its engine does not learn from other nodes where their tasks are',
+  PATH_MTU_LOW: 'large packets of overlay networks are lost between it and other nodes',
+  TASKS_REJECTED: 'it rejects tasks that start on other nodes',
+  DISK_FULL: 'the disk of its engine is full',
   LEFT_SWARM: 'its engine left the swarm',
   REJOINED: 'its host joined again as another node',
   JOIN_UNFINISHED: 'Docker added it for a join that was repeated or did not finish',

@@ -116,7 +116,14 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
         next: host ? testPortsStep(member) : nextStep(`Check the network of ${name}, and its port 2377`),
       };
     case 'NO_HEARTBEAT':
+    case 'DATA_PATH_BLOCKED':
+    case 'GOSSIP_BROKEN':
+    case 'PATH_MTU_LOW':
       return { next: testPortsStep(member) };
+    case 'TASKS_REJECTED':
+      return { next: viewStep(`See why the tasks of ${name} fail`, skep.listNodeTasks(node.id)) };
+    case 'DISK_FULL':
+      return { next: viewStep(`See what uses the disk of ${name}`, skep.showDiskUsage(name)) };
     case 'FORMER_MANAGER':
       return {
         next: mutationStep(
