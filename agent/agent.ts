@@ -23,6 +23,7 @@ import { openIdentity } from './link/identity.ts';
 import { openRevokedSecret } from './link/revoked-secret.ts';
 import type { Log } from './log.ts';
 import { createEngineStartObserver } from './observe/engine-start.ts';
+import { type HostNetwork, systemNetwork } from './observe/host-network.ts';
 import { createHostObserver } from './observe/observe.ts';
 import { createOverlayObserver } from './observe/overlay.ts';
 import { createReporter } from './observe/report.ts';
@@ -60,6 +61,7 @@ export async function startAgent({
   dialled,
   clock = createClockFromSpec(config.clockSpeed, log),
   lastRead = createNodeCache(),
+  network = systemNetwork,
 }: {
   config: AgentConfig;
   version: string;
@@ -67,6 +69,7 @@ export async function startAgent({
   dialled?: PendingConnection | undefined;
   clock?: Clock;
   lastRead?: NodeCache;
+  network?: HostNetwork;
 }): Promise<Agent> {
   const lock = await lockFolder(config.stateFolder);
   const identity = openIdentity(config.stateFolder);
@@ -96,7 +99,7 @@ export async function startAgent({
     extraAddresses: config.extraAddresses,
     interfaces: config.interfaces,
     hostname: config.hostname,
-    observeOverlay: createOverlayObserver({ engine, clock }),
+    observeOverlay: createOverlayObserver({ engine, network, clock }),
     observeEngineStart: engineStart.observe,
     bootId: config.bootId,
   });
@@ -124,6 +127,7 @@ export async function startAgent({
       update: createUpdateAgent(config),
       clock,
       volumeDeps,
+      network,
     }),
     allow: config.allow,
     traced: engineTrace.trace,

@@ -25,6 +25,8 @@ export const capabilities = {
   volumeTransfer: 'volume-transfer',
   /** LeaveSwarm takes `stopTasks`, and ReadContainers lists the tasks. Older agents would stop nothing. */
   stopTasks: 'stop-tasks',
+  /** SendDatagrams takes `isRoutine`. Older agents would fill Docker's log with each probe. */
+  routineProbes: 'routine-probes',
 } as const;
 
 export const capabilityNames: readonly string[] = Object.values(capabilities);

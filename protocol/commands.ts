@@ -235,6 +235,11 @@ export const commands = {
   /** Lists the tasks of these services that changed after the results whose marks are `known`. */
   ReadServiceTasks: defineCommand('read', 'services', { services: stringListSchema, known: marksSchema }),
   ReadTasks: defineCommand('read', 'reads', { node: stringSchema }),
+  /**
+   * Reads the gossip peers, and the tasks that the engine knows on these networks. For each network, the engine logs one
+   * error per attached node.
+   */
+  ReadOverlayState: defineCommand('read', 'probes', { networks: resourceListSchema }),
   /** Lists what could be removed. It is fast, because it does not measure volumes. */
   ReadRemovable: defineCommand('read', 'disk', {}),
   ReadUnlockKey: defineCommand('read', 'secrets', {}),
@@ -296,8 +301,8 @@ export const commands = {
   RollBackService: defineCommand('effect', 'services', { service: stringSchema, ...permissionFields }),
   RotateJoinToken: defineCommand('effect', 'secrets', { role: roleSchema }),
   /**
-   * Sends `count` datagrams of `bytes` zeros, spread over `durationMs`. The agent sends only to members of its
-   * own swarm.
+   * Sends `count` datagrams of `bytes` bytes, spread over `durationMs`. The agent sends only to addresses that its
+   * engine has listed as members of its swarm.
    */
   SendDatagrams: defineCommand('read', 'probes', {
     source: stringSchema,
@@ -306,6 +311,8 @@ export const commands = {
     count: intSchema,
     bytes: intSchema,
     durationMs: intSchema,
+    /** The agent does not look for the address with a verbose network inspect. */
+    isRoutine: z.nullish(booleanSchema),
   }),
   SendProbes: defineCommand('read', 'probes', {
     nonce: stringSchema,

@@ -38,6 +38,7 @@ export const resultSchemas = {
   ReadLocalResources: disk.readLocalResourcesResult,
   ReadLogSizes: disk.readLogSizesResult,
   ReadNetworks: networks.readNetworksResult,
+  ReadOverlayState: probes.readOverlayStateResult,
   ReadRemovable: disk.readRemovableResult,
   ReadSecrets: secrets.readSecretsOrConfigsResult,
   ReadServices: services.readServicesResult,

@@ -105,6 +105,7 @@ export const createApp = async ({
     ...core,
     ...agents,
     hosts,
+    dataPathFaults: inventory.dataPathFaults,
     scopeOf,
     digest: createDigest(hashKeys.environments, (hash) => rehash(hash, hashKeys.rotations)),
     seal: createSeal(identity.derive('registries')),

@@ -1,77 +1,78 @@
-// Executes the commands that test the data path port of a running swarm. The kernel holds that port and never
-// responds, so one agent sends datagrams and the other reads its host's UDP counters. VXLAN discards a payload
-// of zeros, because it has no valid header.
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { isIP, isIPv6 } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
+// Executes the commands that test the data path port of a running swarm.
+import { isIP } from 'node:net';
 import { type CommandBodyOf, maxBurst } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
-import { findInterface } from '../observe/interface-mtu.ts';
-import { findIngressId } from '../observe/overlay.ts';
-import { getErrorCode, getUdpType } from './probe-wire.ts';
+import type { Burst, HostNetwork } from '../observe/host-network.ts';
+import { findIngressId, readGossipPeers } from '../observe/overlay.ts';
+import { getErrorCode } from './probe-wire.ts';
 
 /** A check sends many bursts, which share one read of the members. */
 const membersTtlMs = 5_000;
-/** Datagrams that are still on their way must arrive before the receiver reads its counters. */
-const settleMs = 10;
+const maxKnownAddresses = 10_000;
 
-/** NoPorts counts the datagrams for a host whose kernel has no overlay network yet. */
-function readUdpCounters(isV6: boolean): number[] {
-  const names = ['InDatagrams', 'NoPorts'];
-  if (isV6) {
-    const text = readFileSync('/proc/net/snmp6', 'utf8');
-    return names.map((name) => Number(new RegExp(`^Udp6${name}\\s+(\\d+)`, 'm').exec(text)?.[1]));
-  }
-  const [headings = [], values = []] = readFileSync('/proc/net/snmp', 'utf8')
-    .split('\n')
-    .filter((line) => line.startsWith('Udp: '))
-    .map((line) => line.split(' '));
-  return names.map((name) => Number(values[headings.indexOf(name)]));
-}
-
-export function countDatagrams({ address }: CommandBodyOf<'CountDatagrams'>): ResultOf<'CountDatagrams'> {
-  try {
-    // An agent in a container with its own network would read the counters of that container.
-    if (findInterface(address) === undefined) return { count: null, atMs: 0 };
-    const count = readUdpCounters(isIPv6(address)).reduce((sum, value) => sum + value);
-    return { count: Number.isFinite(count) ? count : null, atMs: performance.now() };
-  } catch {
-    return { count: null, atMs: 0 };
-  }
-}
-
-async function readIngressAddresses(engine: Engine): Promise<{ gossip: string[]; dataPath: string[] }> {
-  const ingressId = await findIngressId(engine);
-  if (ingressId === undefined) return { gossip: [], dataPath: [] };
-  const { Peers, Services } = await engine.overlayPeers(ingressId, true);
-  const endpoints = Object.values(Services ?? {}).flatMap(({ Tasks }) => Tasks ?? []);
-  return {
-    gossip: Peers?.flatMap(({ IP }) => IP || []) ?? [],
-    dataPath: [...new Set(endpoints.flatMap(({ Info }) => Info?.['Host IP'] || []))],
-  };
+export function countDatagrams(
+  network: HostNetwork,
+  { address }: CommandBodyOf<'CountDatagrams'>,
+): ResultOf<'CountDatagrams'> {
+  return { count: network.countDatagrams(address), atMs: performance.now() };
 }
 
 /** The engine reveals a node's `--data-path-addr` only as the host of its endpoints. */
 export async function readDataPathAddresses(engine: Engine): Promise<ResultOf<'ReadDataPathAddresses'>> {
-  return { addresses: (await readIngressAddresses(engine)).dataPath };
+  const ingressId = await findIngressId(engine);
+  const { Services } =
+    ingressId === undefined ? { Services: null } : await engine.overlayPeers(ingressId, true);
+  const endpoints = Object.values(Services ?? {}).flatMap(({ Tasks }) => Tasks ?? []);
+  return { addresses: [...new Set(endpoints.flatMap(({ Info }) => Info?.['Host IP'] || []))] };
 }
 
-/** Lists the addresses of the swarm's members from this host's own engine, so that the server cannot choose others. */
-async function readMemberAddresses(engine: Engine): Promise<ReadonlySet<string>> {
-  const { Swarm: swarm } = await engine.info();
-  if (swarm.LocalNodeState !== 'active') return new Set();
-  const { gossip, dataPath } = await readIngressAddresses(engine);
-  const managers = (swarm.RemoteManagers ?? []).map(({ Addr }) => Addr.replace(/^\[?(.*?)\]?:\d+$/, '$1'));
-  return new Set([...gossip, ...dataPath, ...managers]);
+const cacheBriefly = (read: () => Promise<void>): (() => Promise<void>) => {
+  let last: { result: Promise<void>; expiresAtMs: number } | undefined;
+  return () => {
+    if (last === undefined || performance.now() > last.expiresAtMs)
+      last = { result: read(), expiresAtMs: performance.now() + membersTtlMs };
+    return last.result;
+  };
+};
+
+/**
+ * Takes the addresses of the swarm's members from this host's own engine, so that the server cannot choose others. They
+ * are remembered while the host is the same node, because the engine forgets a member whose gossip is blocked.
+ */
+function createMemberCheck(engine: Engine): (burst: Burst) => Promise<boolean> {
+  let nodeId: string | undefined;
+  const known = new Set<string>();
+  const remember = (addresses: readonly string[]): void => {
+    if (known.size > maxKnownAddresses) known.clear();
+    for (const address of addresses) known.add(address);
+  };
+  const readManagers = cacheBriefly(async () => {
+    const { Swarm: swarm } = await engine.info();
+    const currentId = (swarm.LocalNodeState === 'active' && swarm.NodeID) || undefined;
+    if (currentId !== nodeId) known.clear();
+    nodeId = currentId;
+    remember((swarm.RemoteManagers ?? []).map(({ Addr }) => Addr.replace(/^\[?(.*?)\]?:\d+$/, '$1')));
+  });
+  const readPeers = cacheBriefly(async () => {
+    const ingressId = await findIngressId(engine);
+    if (ingressId !== undefined) remember(await readGossipPeers(engine, ingressId));
+  });
+  const readEndpoints = cacheBriefly(async () => remember((await readDataPathAddresses(engine)).addresses));
+
+  return async ({ address, isRoutine }) => {
+    await readManagers();
+    if (nodeId === undefined || isIP(address) === 0) return false;
+    if (!known.has(address)) await readPeers();
+    if (!known.has(address) && !isRoutine) await readEndpoints();
+    return known.has(address);
+  };
 }
 
 const isBetween = (value: number, min: number, max: number): boolean => value >= min && value <= max;
 
 /** Docker accepts only these ports for the data path. */
-function isInRange({ port, count, bytes, durationMs }: CommandBodyOf<'SendDatagrams'>): boolean {
+function isInRange({ port, count, bytes, durationMs }: Burst): boolean {
   return (
     isBetween(port, 1_024, 49_151) &&
     isBetween(count, 0, maxBurst.count) &&
@@ -80,45 +81,15 @@ function isInRange({ port, count, bytes, durationMs }: CommandBodyOf<'SendDatagr
   );
 }
 
-async function sendBurst(body: CommandBodyOf<'SendDatagrams'>): Promise<void> {
-  const { source, address, port, count, bytes, durationMs } = body;
-  const socket = createSocket({ type: getUdpType(address) });
-  try {
-    await once(socket.bind({ address: source, port: 0 }), 'listening');
-    socket.on('error', () => undefined);
-    const payload = Buffer.alloc(bytes);
-    const send = (): Promise<void> =>
-      new Promise((resolve, reject) =>
-        socket.send(payload, port, address, (error) => (error ? reject(error) : resolve())),
-      );
-    // Small batches do not overflow the queues of switches.
-    const batches = Math.max(1, Math.ceil(durationMs / 2));
-    const startedMs = performance.now();
-    for (let batch = 1, sent = 0; batch <= batches; batch++) {
-      const due = Math.round((count * batch) / batches);
-      await Promise.all(Array.from({ length: due - sent }, send));
-      sent = due;
-      const aheadMs = startedMs + (durationMs * batch) / batches - performance.now();
-      if (aheadMs > 0) await delay(aheadMs);
-    }
-    await delay(settleMs);
-  } finally {
-    socket.close();
-  }
-}
-
 export function createDatagramSender(
   engine: Engine,
-): (body: CommandBodyOf<'SendDatagrams'>) => Promise<ResultOf<'SendDatagrams'>> {
-  let members: { addresses: Promise<ReadonlySet<string>>; expiresAtMs: number } | undefined;
-  return async (body) => {
-    if (!isInRange(body)) return { error: 'OUT_OF_RANGE' };
-    if (members === undefined || performance.now() > members.expiresAtMs)
-      members = { addresses: readMemberAddresses(engine), expiresAtMs: performance.now() + membersTtlMs };
-    if (!(await members.addresses).has(body.address) || isIP(body.address) === 0)
-      return { error: 'NOT_A_MEMBER' };
-    if (findInterface(body.source) === undefined) return { error: 'EADDRNOTAVAIL' };
-    return await sendBurst(body).then(
+  network: HostNetwork,
+): (burst: Burst) => Promise<ResultOf<'SendDatagrams'>> {
+  const isForMember = createMemberCheck(engine);
+  return async (burst) => {
+    if (!isInRange(burst)) return { error: 'OUT_OF_RANGE' };
+    if (!(await isForMember(burst))) return { error: 'NOT_A_MEMBER' };
+    return await network.sendBurst(burst).then(
       () => ({ error: null }),
       (error: unknown) => ({ error: getErrorCode(error) }),
     );

@@ -6,6 +6,7 @@ import { type Clock, createClock } from '../../shared/clock.ts';
 import type { Engine } from '../engine/engine.ts';
 import { createNodeCache, type NodeCache } from '../engine/node-cache.ts';
 import { createServiceCache } from '../engine/service-cache.ts';
+import { type HostNetwork, systemNetwork } from '../observe/host-network.ts';
 import type { UpdateAgent } from '../update.ts';
 import type { VolumeDeps } from '../volumes/deps.ts';
 import { holdVolumes, releaseVolumes } from '../volumes/hold-volumes.ts';
@@ -24,6 +25,7 @@ import { initSwarm, joinSwarm, leaveSwarm, recoverSwarm, unlockSwarm } from './m
 import { createNetwork, readNetworks, removeNetwork } from './networks.ts';
 import { readNodeEvents } from './node-events.ts';
 import { readTasks, removeNode, updateNode } from './nodes.ts';
+import { readOverlayState } from './overlay-state.ts';
 import { createProbeListener } from './probe-listen.ts';
 import { answerProbes, probePorts } from './probes.ts';
 import {
@@ -79,6 +81,7 @@ export function createExecute({
   },
   clock = createClock(),
   volumeDeps = { engine, holders: createHolders({ engine, clock }), hostRoot, stateFolder: null, clock },
+  network = systemNetwork,
 }: {
   engine: Engine;
   hostRoot?: string;
@@ -87,6 +90,7 @@ export function createExecute({
   update?: UpdateAgent;
   clock?: Clock;
   volumeDeps?: VolumeDeps;
+  network?: HostNetwork;
 }): Execute {
   const listener = createProbeListener();
   const readDiskOnce = createDiskReader(engine);
@@ -107,7 +111,7 @@ export function createExecute({
     CheckRegistryLogin: (body) => checkRegistryLogin(engine, body),
     CompareConfig: (body) => compareSecretOrConfig(engine, 'configs', body),
     CompareSecret: (body) => compareSecretOrConfig(engine, 'secrets', body),
-    CountDatagrams: async (body) => countDatagrams(body),
+    CountDatagrams: async (body) => countDatagrams(network, body),
     CreateConfig: (body) => createSecretOrConfig(engine, 'configs', body),
     CreateNetwork: (body) => createNetwork(engine, body, serviceRules),
     CreateSecret: (body) => createSecretOrConfig(engine, 'secrets', body),
@@ -128,6 +132,7 @@ export function createExecute({
     ReadLocalResources: (body) => readLocalResources(engine, body, hostRoot),
     ReadLogSizes: createLogSizeReader(engine),
     ReadNetworks: (body) => readNetworks(engine, body),
+    ReadOverlayState: (body) => readOverlayState(engine, body),
     ReadRemovable: () => readRemovable(engine),
     ReadSecrets: (body) => readSecretsOrConfigs(engine, 'secrets', body),
     ReadServiceTasks: (body) => readServiceTasks(engine, body),
@@ -149,7 +154,7 @@ export function createExecute({
     ReplaceService: (body) => replaceService(engine, body, serviceRules, lastServices),
     RollBackService: (body) => rollBackService(engine, body, serviceRules),
     RotateJoinToken: (body) => rotateJoinToken(engine, body),
-    SendDatagrams: createDatagramSender(engine),
+    SendDatagrams: createDatagramSender(engine, network),
     SendProbes: probePorts,
     UnlockSwarm: (body) => unlockSwarm(engine, body),
     UpdateAgent: (body) => update(body.sha256),

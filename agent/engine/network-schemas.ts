@@ -32,7 +32,9 @@ export const overlayPeersSchema = z.object({
   Services: z.nullish(
     z.record(
       z.string(),
-      z.object({ Tasks: z.nullish(z.array(z.object({ Info: z.nullish(z.object({ 'Host IP': text })) }))) }),
+      z.object({
+        Tasks: z.nullish(z.array(z.object({ Name: text, Info: z.nullish(z.object({ 'Host IP': text })) }))),
+      }),
     ),
   ),
 });

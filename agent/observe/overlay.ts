@@ -3,7 +3,7 @@ import { maxGossipPeers, type OverlayReport } from '../../protocol/report.ts';
 import type { Clock } from '../../shared/clock.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-schemas.ts';
-import { findInterface, readMtu } from './interface-mtu.ts';
+import type { HostNetwork } from './host-network.ts';
 
 /** Returns the latest observation, and starts the next one if it is due. It never waits for the engine. */
 export type ObserveOverlay = (swarm: EngineInfo['Swarm']) => OverlayReport | undefined;
@@ -15,18 +15,31 @@ export async function findIngressId(engine: Engine): Promise<string | undefined>
   return (await engine.swarmNetworks()).find(({ Ingress }) => Ingress)?.Id;
 }
 
-export function createOverlayObserver({ engine, clock }: { engine: Engine; clock: Clock }): ObserveOverlay {
+/** Returns their addresses, including the engine's own. */
+export async function readGossipPeers(engine: Engine, ingressId: string): Promise<string[]> {
+  const { Peers } = await engine.overlayPeers(ingressId, false);
+  // A restarted engine is listed twice for a while.
+  return [...new Set(Peers?.flatMap(({ IP }) => IP || []))].sort();
+}
+
+export function createOverlayObserver({
+  engine,
+  network,
+  clock,
+}: {
+  engine: Engine;
+  network: HostNetwork;
+  clock: Clock;
+}): ObserveOverlay {
   let membership: { nodeId: string; report: OverlayReport; dueAtMs: number } | undefined;
   let ingressId: string | undefined;
   let isReading = false;
 
-  const readGossipPeers = async (): Promise<OverlayReport['gossipPeers']> => {
+  const observeGossipPeers = async (): Promise<OverlayReport['gossipPeers']> => {
     try {
       ingressId ??= await findIngressId(engine);
       if (ingressId === undefined) return undefined;
-      const { Peers } = await engine.overlayPeers(ingressId, false);
-      // A restarted engine is listed twice for a while.
-      const addresses = [...new Set(Peers?.flatMap(({ IP }) => IP || []))].sort();
+      const addresses = await readGossipPeers(engine, ingressId);
       if (addresses.length === 0) return undefined;
       return addresses.length > maxGossipPeers ? null : addresses;
     } catch {
@@ -45,11 +58,10 @@ export function createOverlayObserver({ engine, clock }: { engine: Engine; clock
     const current = membership;
     if (clock.monotonicMs() >= current.dueAtMs && !isReading) {
       current.dueAtMs = clock.monotonicMs() + intervalMs;
-      const interfaceName = findInterface(NodeAddr ?? '');
-      current.report = { ...current.report, mtu: interfaceName ? readMtu(interfaceName) : undefined };
+      current.report = { ...current.report, mtu: network.readMtu(NodeAddr ?? '') };
       if (Nodes !== 1) {
         isReading = true;
-        void readGossipPeers().then((gossipPeers) => {
+        void observeGossipPeers().then((gossipPeers) => {
           current.report = { ...current.report, gossipPeers };
           isReading = false;
         });

@@ -288,6 +288,22 @@ export type Engine = {
   };
 };
 
+/** Drops the datagrams between two addresses. A missing field matches everything. */
+export type DropRule = { from?: string; to?: string; port?: number; aboveBytes?: number };
+
+/** The network between the hosts (overlay.ts). */
+export type Overlay = {
+  readonly rules: Set<DropRule>;
+  /** The addresses of the engines that know no task of another node. */
+  readonly emptyTables: Set<string>;
+  /** By address. The default is 1,500. */
+  readonly mtus: Map<string, number>;
+  /** By address, the datagrams that have arrived. */
+  readonly received: Map<string, number>;
+  /** Each would make a real engine log errors. */
+  verboseInspectCount: number;
+};
+
 /** The complete state of the simulation. */
 export type World = {
   readonly clock: WorldClock;
@@ -310,6 +326,7 @@ export type World = {
   placesByAddress?: boolean;
   /** Whether a task that starts creates its named volumes. */
   createsTaskVolumes?: boolean;
+  overlay?: Overlay;
   readonly log: (message: string, fields: JsonObject) => void;
 };
 

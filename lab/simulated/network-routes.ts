@@ -6,6 +6,7 @@ import { publishSwarmEvent } from './events.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
 import { getObject, getString, type JsonObject } from './json-fields.ts';
 import type { Cluster, Engine, SwarmNetwork, Task, World } from './model.ts';
+import { describeOverlay } from './overlay.ts';
 import { parseFilters } from './query.ts';
 
 /** Real engines were measured to allocate within milliseconds. */
@@ -180,10 +181,20 @@ export const pruneNetworks = async (
 };
 
 /** GET /networks/{id}. */
-export const inspectNetwork = async (world: World, engine: Engine, ref: string): Promise<JsonObject> =>
-  ref === 'host'
-    ? { Name: ref, Id: engine.id, Scope: 'local', Driver: ref }
-    : toNetworkJson(engine, findNetwork(await listVisibleNetworks(world, engine), ref));
+export const inspectNetwork = async (
+  world: World,
+  engine: Engine,
+  ref: string,
+  query: URLSearchParams,
+): Promise<JsonObject> => {
+  if (ref === 'host') return { Name: ref, Id: engine.id, Scope: 'local', Driver: ref };
+  const network = findNetwork(await listVisibleNetworks(world, engine), ref);
+  const isActive = world.overlay && listLocalNetworks(engine).includes(network);
+  return {
+    ...toNetworkJson(engine, network),
+    ...(isActive && describeOverlay(world, engine, network, query.get('verbose') === 'true')),
+  };
+};
 
 /**
  * GET /networks. Without the filter `type=builtin`, only swarm-scoped networks are listed, so a worker or an engine
@@ -198,7 +209,8 @@ export const listNetworks = async (
   const filters = parseFilters(engine.profile, query, validFilters);
   if (filters.get('type')?.includes('builtin'))
     return [{ Name: 'bridge', Id: engine.bridgeId, Scope: 'local', Driver: 'bridge' }];
-  const networks = engine.membership?.controlAvailable ? await listVisibleNetworks(world, engine) : [];
+  const local = world.overlay ? listLocalNetworks(engine) : [];
+  const networks = engine.membership?.controlAvailable ? await listVisibleNetworks(world, engine) : local;
   return [...networks, ...engine.leakedNetworks]
     .filter(({ name }) => (filters.get('name') ?? ['']).some((part) => name.includes(part)))
     .map((network) => toNetworkJson(engine, network));

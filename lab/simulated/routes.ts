@@ -150,7 +150,10 @@ const ROUTES: readonly Route[] = [
   { pattern: 'GET /tasks', handle: ({ world, engine, query }) => listTasks(world, engine, query) },
   { pattern: 'GET /tasks/*', handle: ({ world, engine, ref }) => inspectTask(world, engine, ref) },
   { pattern: 'GET /networks', handle: ({ world, engine, query }) => listNetworks(world, engine, query) },
-  { pattern: 'GET /networks/*', handle: ({ world, engine, ref }) => inspectNetwork(world, engine, ref) },
+  {
+    pattern: 'GET /networks/*',
+    handle: ({ world, engine, ref, query }) => inspectNetwork(world, engine, ref, query),
+  },
   {
     pattern: 'POST /networks/create',
     bodyType: 'network.CreateRequest',

@@ -20,6 +20,7 @@ import { handleNodeOffline, handleNodeOnline, isLockedAfterRestart, lockMembersh
 import { copySwarmState, eraseDisk, renameEngine } from './machine-identity.ts';
 import type { Availability, Engine, NodeState, Role, Transition, World } from './model.ts';
 import { isReachable } from './nodes.ts';
+import { type SimulatedOverlay, simulateOverlay } from './overlay.ts';
 
 const MAX_RECORDED_CALLS = 1_000;
 /** The minimum time between the stop of an engine and its next start. Real engines take longer. */
@@ -117,6 +118,8 @@ export type SimulatedWorld = {
   placeByAddress(): void;
   /** Makes each task that starts create its named volumes, as in Docker. Tests write their volumes themselves. */
   createTaskVolumes(): void;
+  /** Lets engines gossip, and returns the network that agents need for probes. */
+  simulateOverlay(): SimulatedOverlay;
   /** Drops a task from the history, as Docker does at its retention limit. */
   forgetTask(id: string): void;
   /** Closes all sockets and stops the clock. */
@@ -383,6 +386,7 @@ export const createWorld = ({
     createTaskVolumes: () => {
       world.createsTaskVolumes = true;
     },
+    simulateOverlay: () => simulateOverlay(world),
     hold: (transition) => {
       world.held.add(transition);
       return () => void world.held.delete(transition);

@@ -45,3 +45,10 @@ export const sendDatagramsResult = z.object({
   /** OUT_OF_RANGE, NOT_A_MEMBER, or the system's error code, such as EPERM. Null if all datagrams were sent. */
   error: z.nullable(z.string()),
 });
+
+export const readOverlayStateResult = z.object({
+  /** The addresses of the engine's gossip peers, including its own. Empty if they are unknown. */
+  peers: z.array(z.string()),
+  /** For each network of the command, the tasks that the engine knows on it, or null if that is unknown. */
+  taskIds: z.array(z.nullable(z.array(z.string()))),
+});

@@ -94,6 +94,13 @@ const environment = z.object({
   SKEP_WATCH_INTERVAL_MS: z.coerce.number().int().min(100).max(60_000).default(2_000),
   /** How often to check clusters for drift, in ms. */
   SKEP_DRIFT_INTERVAL_MS: z.coerce.number().int().min(100).max(3_600_000).default(10_000),
+  /** `off`: do not [probe overlay networks](../troubleshooting/symptoms.md#tasks-cannot-reach-each-other) unless a preflight or a maintenance does. */
+  SKEP_NETWORK_PROBES: z
+    .enum(['on', 'off', 'yes', 'no'])
+    .default('on')
+    .transform((value) => (value === 'on' || value === 'yes' ? 'on' : 'off')),
+  /** Seconds between two rounds of full-size probes, which find a small MTU. */
+  SKEP_FULL_PROBE_SECONDS: z.coerce.number().int().min(60).max(86_400).default(1_800),
   /** Events to keep for subscribers that reconnect. */
   SKEP_EVENTS_KEPT: z.coerce.number().int().min(1_000).default(100_000),
   /** Versions to keep of each stack and service; `0` stores none and deletes the stored ones. */

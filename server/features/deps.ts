@@ -8,7 +8,6 @@ import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
 import type { JoinLines } from '../hosts/join-lines.ts';
-import type { DataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import type { SuspendedEnrolments } from '../hosts/suspended-enrolments.ts';
 import type { Authorize } from '../operations/action.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
@@ -30,7 +29,6 @@ export type FeatureDeps = Omit<ClusterDeps, 'clusters' | 'managers'> &
     joinLines: JoinLines;
     getLineTrust: () => LineTrust;
     rejectedAgents: RejectedAgents;
-    dataPathFaults: DataPathFaults;
     /** Without a trailing slash. */
     consoleUrl: () => string;
   };

@@ -63,6 +63,7 @@ export const openFeatures = async ({ swarm, ...base }: Deps) => {
     /** Starts the background work. */
     watch: async (operations: Operations): Promise<Stop> => {
       swarm.dataTracker.start();
+      swarm.networkWatcher.start();
       // Monitoring starts last, because it reads the state of the other groups.
       const stops = [
         startCleanUp({ ...deps, operations: () => operations }),

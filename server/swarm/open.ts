@@ -4,6 +4,8 @@ import type { AuditBackfill } from '../audit/backfill.ts';
 import { createReconnects } from '../hosts/agents/reconnects.ts';
 import type { Host } from '../hosts/host.ts';
 import { createIsOwnHost } from '../hosts/own-host.ts';
+import { createDataPathChecker } from '../hosts/preflight/check-data-paths.ts';
+import type { DataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
 import { createApprovalStore } from './approvals/store.ts';
@@ -40,6 +42,8 @@ import { createPublishObjects } from './objects/publish.ts';
 import { createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { openOutages } from './outages/open.ts';
+import type { ClusterWatchDeps } from './overlay/cluster-watch.ts';
+import { createNetworkWatcher } from './overlay/watch.ts';
 import { createRegistries } from './registries/saved.ts';
 import { createBoundVolumeStore } from './services/bound-volumes.ts';
 import { createDataTracker } from './services/data/inventory/tracker.ts';
@@ -61,7 +65,13 @@ import { createVersionStore } from './versions/store.ts';
 export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 
 type SwarmDeps = Omit<ClusterDeps, 'clusters' | 'managers'> & {
-  config: { watchIntervalMs: number; objectsIntervalMs: number; ownHost: string; maxVersions: number };
+  config: {
+    watchIntervalMs: number;
+    objectsIntervalMs: number;
+    ownHost: string;
+    maxVersions: number;
+  } & ClusterWatchDeps['config'];
+  dataPathFaults: DataPathFaults;
   /** Computes the keyed digests of environment variables. */
   digest: (values: readonly string[]) => string;
   /** Encrypts registry credentials. */
@@ -174,6 +184,8 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     checkWaitingTasks: (...args) => checkNodeChange({ hosts, clusters, state, dataTracker }, ...args),
     explainKills,
   });
+  const dataPaths = createDataPathChecker(base);
+  const networkWatcher = createNetworkWatcher({ ...deps, state, dataPaths });
   const notice: ClusterWatcher['notice'] = (hostId, event) => {
     watchObjects.notice(hostId, event);
     return watch.notice(hostId, event);
@@ -184,6 +196,8 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     read,
     discover,
     outages,
+    dataPaths,
+    networkWatcher,
     findNodes: createFindNodes(deps),
     sortedNodes: createSortedNodes(),
     nodeChanges: createNodeChangeHistory({ db, backfill }),
@@ -239,6 +253,7 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
         watchObjects.stop(),
         watchSplit.stop(),
         outages.stop(),
+        networkWatcher.stop(),
         storedUnlockKeys.stop(),
         membershipBackfill.stop(),
       ]);

@@ -179,6 +179,7 @@ export type ActionDeps = InviteAccountDeps &
   SecondFactorDeps &
   ConfirmEnrolmentsDeps &
   MemberLinkDeps &
+  Pick<MaintenanceDeps, 'dataPaths'> &
   PublishedPortDeps &
   MembershipDeps &
   CopyCheckDeps &

@@ -4,6 +4,7 @@ import { openSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { HostNetwork } from '../../agent/observe/host-network.ts';
 import type * as InsideAgent from '../../lab/inside/agent.ts';
 import type * as InsideServer from '../../lab/inside/server.ts';
 import {
@@ -129,8 +130,9 @@ const throwStopped = (): never => {
  */
 export const startInProcessAgent = async ({
   clock,
+  network,
   ...options
-}: Parameters<typeof startAgent>[0] & { clock?: Clock }): Promise<AgentProcess> => {
+}: Parameters<typeof startAgent>[0] & { clock?: Clock; network?: HostNetwork }): Promise<AgentProcess> => {
   const { createLog, readConfig, startAgent: startBuiltAgent, version } = loadAgent();
   // The copy keeps the hostname, and so the state folder, when the machine is renamed.
   const host = { ...options.host };
@@ -143,7 +145,13 @@ export const startInProcessAgent = async ({
       environment: createAgentEnv({ ...options, host }),
     });
     const log = createLog({ level: config.logLevel, write: writeLog });
-    agent = await startBuiltAgent({ config, version, log, ...(clock && { clock }) });
+    agent = await startBuiltAgent({
+      config,
+      version,
+      log,
+      ...(clock && { clock }),
+      ...(network && { network }),
+    });
   };
   await start();
   const stop = async (graceMs: number): Promise<void> => {

@@ -65,6 +65,7 @@ const isInProcessServer = (server: ServerProcess): server is InProcessServer => 
  * @param processes what runs as a separate process, which a test can kill and give failpoints; slower by
  * seconds.
  * @param canFreezeClock prepares a server process for `withFrozenClock`.
+ * @param hasOverlay lets simulated engines gossip, and their agents in this process probe each other.
  * @param env extra server settings; read at each start, so that a test may change the object in between.
  * @param agentEnv the same for each agent.
  * @param agentEntry the agent's program; by default the one built from this checkout.
@@ -80,6 +81,7 @@ export const startSystem = async ({
   enrolledHosts = hosts,
   processes,
   canFreezeClock = false,
+  hasOverlay = false,
   env = {},
   launch,
   launchAgent,
@@ -95,6 +97,7 @@ export const startSystem = async ({
   enrolledHosts?: number;
   processes?: 'server' | 'all';
   canFreezeClock?: boolean;
+  hasOverlay?: boolean;
   env?: NodeJS.ProcessEnv;
   launch?: typeof startServer;
   launchAgent?: typeof startAgent;
@@ -122,6 +125,7 @@ export const startSystem = async ({
     prefix: createProcessPrefix(`s${letter}`),
     ...(prefix === undefined ? {} : { hostnamePrefix: prefix }),
   });
+  const overlay = hasOverlay ? machines.world?.simulateOverlay() : undefined;
   const clockEnv = syncClocks ? machines.clockEnv : {};
   // One test key does in a minute what users do in a day. test/server/api tests the rate limits.
   const unlimited = { SKEP_MUTATIONS_PER_MINUTE: '1000000', SKEP_REVEALS_PER_HOUR: '1000000' };
@@ -152,6 +156,7 @@ export const startSystem = async ({
     const isInProcess = processes !== 'all' && agentEntry === undefined && host.netns === undefined;
     const agent = await (launchOwnAgent ?? (isInProcess ? startInProcessAgent : startAgent))({
       ...sharedClock,
+      ...(overlay && { network: overlay.getHostNetwork(host.address) }),
       dir: isHostnameReused ? mkdtempSync(join(dir, 'reused-')) : dir,
       host,
       server: await resolveAgentUrl(server.agentUrl, host),

@@ -1,30 +1,36 @@
-// Tests the data path between the members of a running swarm, and stores the faults that it finds.
+// Tests the data path between the members of a running swarm, for users and for the network watcher.
 
-import { isIP } from 'node:net';
 import { maxBurst } from '../../../protocol/commands.ts';
 import { groupBy } from '../../../shared/group-by.ts';
 import type { Run } from '../../operations/action.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
-import { Failure } from '../../platform/failure.ts';
 import type { HostDeps } from '../deps.ts';
 import type { Host } from '../host.ts';
+import { createDataPathAddresses } from './data-path-addresses.ts';
 import { type DataPathFault, type DataPathFaults, toDirectionKey } from './data-path-faults.ts';
-import { type DataPathResult, measureDataPath } from './measure-data-path.ts';
+import {
+  type DataPathResult,
+  type MeasureOptions,
+  measureDataPath,
+  smallPacketBytes,
+} from './measure-data-path.ts';
 import { defaultOverlayMtu } from './overlay-mtu.ts';
 
-export type DataPathDeps = Pick<HostDeps, 'commands' | 'clock'> & { dataPathFaults: DataPathFaults };
+export type DataPathChecker = ReturnType<typeof createDataPathChecker>;
 
 /** `mtu` is that of the interface with the address. `isGuessed` means that the swarm may use another address. */
 export type DataPathMember = { host: Host; address: string; isGuessed: boolean; mtu: number | null };
 
 /** One direction between two members. */
-export type DataPathLink = {
+export type DataPathLink = Pick<MeasureOptions, 'allowsShortcut' | 'knownMtu'> & {
   clusterId: string;
   from: DataPathMember;
   to: DataPathMember;
   port: number;
   /** The size of the largest packets that the cluster's overlay networks send, or null if they cannot be read. */
   requiredMtu: number | null;
+  /** Only small packets are sent, so the result says nothing about the MTU. */
+  isSmall?: boolean;
   /** False if the caller chose another port or address than the swarm uses. The result is then not stored. */
   isInUse: boolean;
   /** One of the two is down or cut off altogether, so lost packets say nothing about this port. */
@@ -41,112 +47,84 @@ export const dataPathCommands = ['CountDatagrams', 'SendDatagrams'];
 export const canTestDataPath = ({ report }: Host): boolean =>
   dataPathCommands.every((name) => report?.allow.includes(name));
 
-const readDataPathAddresses = async (
-  { commands }: DataPathDeps,
-  { id }: Host,
-): Promise<readonly string[]> => {
-  try {
-    return (await commands.read(id, { kind: 'ReadDataPathAddresses' }, 5_000)).addresses;
-  } catch (error) {
-    if (error instanceof Failure) return [];
-    throw error;
-  }
-};
-
-/**
- * Returns the address that a member joined with as `--data-path-addr`, or else the address of its node.
- * `isGuessed` means that the member may use another one. Engine 20.10 reveals the address of every member, but 26.1
- * does not for one without tasks.
- */
-export const findDataPathAddress = async (
-  deps: DataPathDeps,
-  host: Host,
-): Promise<{ address: string | null; isGuessed: boolean }> => {
-  const { report } = host;
-  const nodeAddress = report?.swarm?.nodeAddress ?? null;
-  if (nodeAddress === null || !report) return { address: null, isGuessed: false };
-  // Docker's bridges have the same addresses on every host.
-  const others = report.addresses
-    .filter(({ address, interface: name }) => address !== nodeAddress && !/^(docker|br-|veth)/.test(name))
-    .map(({ address }) => address);
-  const inUse = report.allow.includes('ReadDataPathAddresses') ? await readDataPathAddresses(deps, host) : [];
-  const found = [nodeAddress, ...others].find((address) => inUse.includes(address));
-  return {
-    address: found ?? nodeAddress,
-    isGuessed: found === undefined && others.some((address) => isIP(address) === isIP(nodeAddress)),
-  };
-};
-
 /** The sender's kernel would fragment a packet that is larger than its interface allows, which hides the fault. */
-export const getTestedBytes = ({ from, requiredMtu }: DataPathLink): number =>
-  Math.min(requiredMtu ?? defaultOverlayMtu, from.mtu ?? maxBurst.bytes, maxBurst.bytes);
+export const getTestedBytes = ({ from, requiredMtu, isSmall }: DataPathLink): number =>
+  isSmall
+    ? smallPacketBytes
+    : Math.min(requiredMtu ?? defaultOverlayMtu, from.mtu ?? maxBurst.bytes, maxBurst.bytes);
 
-const toFault = (checked: CheckedDataPath, foundAt: string): DataPathFault | null => {
+export const getLinkKey = ({ from, to }: DataPathLink): string =>
+  toDirectionKey({ from: from.host.id, to: to.host.id });
+
+/** Only measured loss is a fault. A kernel adapts its packets to a small MTU of its own interface. */
+export const toFault = (checked: CheckedDataPath, foundAt: string): DataPathFault | null => {
   const { clusterId, from, to, port, requiredMtu, result } = checked;
-  const base = { clusterId, from: from.host.id, to: to.host.id, port, foundAt };
+  const isGuessed = from.isGuessed || to.isGuessed;
+  const base = {
+    clusterId,
+    from: from.host.id,
+    to: to.host.id,
+    port,
+    foundAt,
+    ...(isGuessed && { isGuessed }),
+  };
   if (result.state === 'BLOCKED') return { ...base, kind: 'BLOCKED' };
-  if (requiredMtu === null) return null;
-  if (result.state === 'MTU_LOW') return { ...base, kind: 'MTU_LOW', mtu: result.mtu, requiredMtu };
-  return result.state === 'OPEN' && from.mtu !== null && from.mtu < requiredMtu
-    ? { ...base, kind: 'MTU_LOW', mtu: from.mtu, requiredMtu }
+  return result.state === 'MTU_LOW' && requiredMtu !== null
+    ? { ...base, kind: 'MTU_LOW', mtu: result.mtu, requiredMtu }
     : null;
 };
 
-const storeResults = (
-  { dataPathFaults, clock }: DataPathDeps,
-  checked: readonly CheckedDataPath[],
-): Promise<void> => {
-  // The outage is a problem of its own, and a stored fault would outlive it.
-  const inUse = checked.filter(
-    ({ isInUse, isCutOff, result }) => isInUse && !(isCutOff && result.state === 'BLOCKED'),
-  );
-  const results = new Map(
-    inUse.map(({ from, to, result }) => [toDirectionKey({ from: from.host.id, to: to.host.id }), result]),
-  );
-  const isOutdated = (fault: DataPathFault): boolean => {
-    const result = results.get(toDirectionKey(fault));
-    if (result === undefined || result.state === 'UNSUPPORTED') return false;
-    if (result.state === 'INCONCLUSIVE') return result.isPortOpen && fault.kind === 'BLOCKED';
-    // A blocked port says nothing about the packet size.
-    return result.state !== 'BLOCKED' || fault.kind === 'BLOCKED';
-  };
-  const foundAt = clock.now().toISOString();
-  return dataPathFaults.update(
-    isOutdated,
-    inUse.flatMap((link) => toFault(link, foundAt) ?? []),
-  );
+/** Whether the result proves that a fault of this kind has ended. A blocked port says nothing about the packet size. */
+export const disprovesFault = (
+  { result, isSmall }: CheckedDataPath,
+  kind: DataPathFault['kind'],
+): boolean => {
+  if (kind === 'MTU_LOW') return result.state === 'OPEN' && !isSmall;
+  return result.state === 'INCONCLUSIVE'
+    ? result.isPortOpen
+    : result.state === 'OPEN' || result.state === 'MTU_LOW';
 };
 
-export const createCheckDataPaths = (deps: DataPathDeps) => {
-  // A receiver cannot distinguish two senders, so checks take turns, and so do the senders within one.
-  const limitChecks = createConcurrencyLimit(1);
-
-  const checkLink = async (link: DataPathLink, isOverdue: () => boolean): Promise<DataPathResult> => {
-    const { from, to, port } = link;
-    if (!canTestDataPath(from.host) || !canTestDataPath(to.host)) return { state: 'UNSUPPORTED' };
-    const toEnd = ({ host, address }: DataPathMember) => ({ hostId: host.id, address });
-    const path = { from: toEnd(from), to: toEnd(to), port, packetBytes: getTestedBytes(link) };
-    const result = await measureDataPath(deps.commands, path, isOverdue);
-    if ((result.state === 'BLOCKED' || result.state === 'MTU_LOW') && (from.isGuessed || to.isGuessed))
-      return {
+/** A user gets no verdict from a loss between addresses that the swarm may not use. */
+const doubtGuessedLoss = ({ from, to }: DataPathLink, result: DataPathResult): DataPathResult =>
+  (result.state === 'BLOCKED' || result.state === 'MTU_LOW') && (from.isGuessed || to.isGuessed)
+    ? {
         state: 'INCONCLUSIVE',
         isPortOpen: result.state === 'MTU_LOW',
         reason: `${result.state === 'BLOCKED' ? 'all' : 'large'} packets are lost, but the swarm may use other addresses; name them with --data-path-addr`,
-      };
+      }
+    : result;
+
+export const createDataPathChecker = ({
+  commands,
+  dataPathFaults,
+  clock,
+}: Pick<HostDeps, 'commands' | 'clock'> & { dataPathFaults: DataPathFaults }) => {
+  // A receiver cannot distinguish two senders, so checks take turns, and so do the senders within one.
+  const limitChecks = createConcurrencyLimit(1);
+  let userCheckCount = 0;
+
+  const measureLink = async (link: DataPathLink, options: MeasureOptions): Promise<DataPathResult> => {
+    const { from, to, port, allowsShortcut = false, knownMtu } = link;
+    if (!canTestDataPath(from.host) || !canTestDataPath(to.host)) return { state: 'UNSUPPORTED' };
+    const toEnd = ({ host, address }: DataPathMember) => ({ hostId: host.id, address });
+    const path = { from: toEnd(from), to: toEnd(to), port, packetBytes: getTestedBytes(link) };
+    const measured = await measureDataPath(commands, path, { ...options, allowsShortcut, knownMtu });
+    const result = options.isRoutine ? measured : doubtGuessedLoss(link, measured);
     if (result.state !== 'MTU_LOW' || link.requiredMtu !== null) return result;
     const reason = `the MTU is ${result.mtu}, and the networks could not be read to see whether that is enough`;
     return { state: 'INCONCLUSIVE', isPortOpen: true, reason };
   };
 
-  /** @returns the results in the order of the links. */
-  return async (
-    links: readonly DataPathLink[],
-    { signal, cancel }: Pick<Run, 'signal' | 'cancel'>,
-  ): Promise<CheckedDataPath[]> => {
-    if (links.length === 0) return [];
-    return limitChecks(async () => {
+  /** Returns the results in the order of the links. A routine check omits those that it did not finish. */
+  const measureLinks = <Link extends DataPathLink>(
+    links: readonly Link[],
+    isRoutine: boolean,
+    isInterrupted: () => boolean,
+  ): Promise<(Link & CheckedDataPath)[]> =>
+    limitChecks(async () => {
       const deadlineMs = performance.now() + timeoutMs;
-      const isOverdue = (): boolean => signal.aborted || cancel.aborted || performance.now() > deadlineMs;
+      const isOverdue = (): boolean => isInterrupted() || performance.now() > deadlineMs;
       const limitReceivers = createConcurrencyLimit(maxConcurrentReceivers);
       const results = new Map<DataPathLink, DataPathResult>();
       await Promise.all(
@@ -154,18 +132,66 @@ export const createCheckDataPaths = (deps: DataPathDeps) => {
           limitReceivers(async () => {
             // Each receiver starts with another sender, so that no host sends to all of them at once.
             const start = index % incoming.length;
-            for (const link of [...incoming.slice(start), ...incoming.slice(0, start)])
-              results.set(link, await checkLink(link, isOverdue));
+            for (const link of [...incoming.slice(start), ...incoming.slice(0, start)]) {
+              if (isRoutine && isOverdue()) return;
+              const result = await measureLink(link, { isOverdue, isRoutine });
+              if (!isRoutine || !isOverdue()) results.set(link, result);
+            }
           }),
         ),
       );
-      signal.throwIfAborted();
-      const checked = links.flatMap((link) => {
+      return links.flatMap((link) => {
         const result = results.get(link);
         return result ? [{ ...link, result }] : [];
       });
-      await storeResults(deps, checked);
-      return checked;
     });
+
+  /** Runs a user's check without storing its results. It interrupts the routine probes. */
+  const measure = async (
+    links: readonly DataPathLink[],
+    { signal, cancel }: Pick<Run, 'signal' | 'cancel'>,
+  ): Promise<CheckedDataPath[]> => {
+    if (links.length === 0) return [];
+    userCheckCount += 1;
+    const checked = await measureLinks(links, false, () => signal.aborted || cancel.aborted).finally(() => {
+      userCheckCount -= 1;
+    });
+    signal.throwIfAborted();
+    return checked;
+  };
+
+  /** Ends the stored faults that the results disprove, and adds `found`. */
+  const store = (checked: readonly CheckedDataPath[], found: readonly DataPathFault[]): Promise<void> => {
+    const results = new Map(checked.map((link) => [getLinkKey(link), link]));
+    return dataPathFaults.update((fault) => {
+      const link = results.get(toDirectionKey(fault));
+      return link !== undefined && disprovesFault(link, fault.kind);
+    }, found);
+  };
+
+  return {
+    addresses: createDataPathAddresses({ commands }),
+    measure,
+    store,
+    /** Runs a user's check, and stores the faults that it finds. */
+    check: async (
+      links: readonly DataPathLink[],
+      run: Pick<Run, 'signal' | 'cancel'>,
+    ): Promise<CheckedDataPath[]> => {
+      const checked = await measure(links, run);
+      // The outage is a problem of its own, and a stored fault would outlive it.
+      const inUse = checked.filter(
+        ({ isInUse, isCutOff, result }) => isInUse && !(isCutOff && result.state === 'BLOCKED'),
+      );
+      const foundAt = clock.now().toISOString();
+      await store(
+        inUse,
+        inUse.flatMap((link) => toFault(link, foundAt) ?? []),
+      );
+      return checked;
+    },
+    /** Runs routine probes without storing their results. It omits the links that had to yield to a user's check. */
+    probe: <Link extends DataPathLink>(links: readonly Link[], signal: AbortSignal) =>
+      measureLinks(links, true, () => signal.aborted || userCheckCount > 0),
   };
 };

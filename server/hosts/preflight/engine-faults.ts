@@ -66,3 +66,10 @@ export const getSwarmIncompatibility = ({ report }: Host): string | null => {
 /** The remedy for a setting that `getSwarmIncompatibility` reports. */
 export const formatSettingRemedy = ({ name }: Host): string =>
   `remove the setting from /etc/docker/daemon.json on ${name} and restart its engine`;
+
+/**
+ * On earlier engines, a verbose network inspect panics if it meets a service whose last task on that network is just
+ * being removed, or whose first one is being added. The HTTP server recovers, so only the request fails, with a stack
+ * trace in Docker's log (libnetwork, getLBIndex; https://github.com/moby/moby/issues/51820).
+ */
+export const hasSafeVerboseInspect = (engineVersion: string): boolean => !isBefore(engineVersion, '29.2.1');

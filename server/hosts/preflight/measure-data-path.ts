@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import { maxBurst } from '../../../protocol/commands.ts';
-import { Failure } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { Commands } from '../agents/commands.ts';
 import { type CounterWindow, estimateDelivery } from './estimate-delivery.ts';
 
@@ -35,7 +35,9 @@ const burstSizes = [
 ] as const;
 const maxBurstsPerSize = 12;
 const commandTimeoutMs = 10_000;
-const smallPacketBytes = 100;
+export const smallPacketBytes = 100;
+/** The other datagrams, such as those of gossip, that a quiet host may receive during one burst. */
+const maxStrayDatagrams = 2;
 /** The MTUs of common tunnels and clouds. */
 const commonMtus = [
   576, 1_000, 1_200, 1_280, 1_300, 1_350, 1_380, 1_400, 1_420, 1_450, 1_460, 1_480, 1_492, 1_500,
@@ -49,21 +51,51 @@ const noCounters: Inconclusive = {
   reason: 'the receiver’s agent does not have its data path address, as behind NAT or in a container',
 };
 
-/** @param isOverdue whether the time for the check is up. */
+export type MeasureOptions = {
+  /** Whether the time for the check is up. */
+  isOverdue: () => boolean;
+  /** Nobody has asked for the measurement, so the sender must not read its engine's tables. */
+  isRoutine?: boolean;
+  /** Accepts one burst that a quiet host receives exactly. That is too weak to end a fault. */
+  allowsShortcut?: boolean;
+  /** The result of an earlier search, which is not repeated while large packets are lost. */
+  knownMtu?: number | undefined;
+};
+
 export const measureDataPath = async (
   commands: Pick<Commands, 'read'>,
   { from, to, port, packetBytes }: DataPath,
-  isOverdue: () => boolean,
+  { isOverdue, isRoutine = false, allowsShortcut = false, knownMtu }: MeasureOptions,
 ): Promise<DataPathResult> => {
   const headerBytes = isIPv6(to.address) ? 48 : 28;
   const readCounter = () =>
     commands.read(to.hostId, { kind: 'CountDatagrams', address: to.address }, commandTimeoutMs);
 
+  const sendBurst = (bytes: number, count: number, durationMs: number) => {
+    const burst = {
+      source: from.address,
+      address: to.address,
+      port,
+      bytes: bytes - headerBytes,
+      count,
+      durationMs,
+    };
+    return commands.read(from.hostId, { kind: 'SendDatagrams', ...burst, isRoutine }, commandTimeoutMs);
+  };
+
+  /** The count is random, so other traffic rarely adds up to it. */
+  const arrivesExactly = async (): Promise<boolean> => {
+    const count = randomInt(20, 60);
+    const before = await readCounter();
+    if (before.count === null || (await sendBurst(packetBytes, count, 4)).error !== null) return false;
+    const surplus = ((await readCounter()).count ?? 0) - before.count - count;
+    return surplus >= 0 && surplus <= maxStrayDatagrams;
+  };
+
   const measureWith = async (
     bytes: number,
     { count, durationMs }: (typeof burstSizes)[number],
   ): Promise<Measurement | null> => {
-    const burst = { source: from.address, address: to.address, port, bytes: bytes - headerBytes, durationMs };
     const windows: CounterWindow[] = [];
     let before = await readCounter();
     for (let pair = 0; pair < maxBurstsPerSize; pair++) {
@@ -71,8 +103,7 @@ export const measureDataPath = async (
       for (const hasBurst of randomInt(2) === 0 ? [true, false] : [false, true]) {
         if (before.count === null) return noCounters;
         if (isOverdue()) return { reason: 'the time for the check was up; name fewer hosts' };
-        const body = { kind: 'SendDatagrams', ...burst, count: hasBurst ? count : 0 } as const;
-        const { error } = await commands.read(from.hostId, body, commandTimeoutMs);
+        const { error } = await sendBurst(bytes, hasBurst ? count : 0, durationMs);
         if (error === 'EPERM') return 'REFUSED_BY_SENDER';
         if (error !== null) return { reason: sendErrorReasons[error] ?? `sending failed with ${error}` };
         const after = await readCounter();
@@ -91,10 +122,12 @@ export const measureDataPath = async (
     return null;
   };
 
+  // Small routine probes are frequent, and a host whose port is blocked has little other traffic.
+  const sizeCount = allowsShortcut && packetBytes <= smallPacketBytes ? 1 : burstSizes.length;
   let firstSize = 0;
   const measure = async (bytes: number): Promise<Measurement> => {
     try {
-      for (const [index, size] of [...burstSizes.entries()].slice(firstSize)) {
+      for (const [index, size] of [...burstSizes.entries()].slice(firstSize, sizeCount)) {
         firstSize = index;
         const measurement = await measureWith(bytes, size);
         if (measurement !== null) return measurement;
@@ -119,6 +152,7 @@ export const measureDataPath = async (
     return largest;
   };
 
+  if (allowsShortcut && (await arrivesExactly().catch(catchFailure)) === true) return { state: 'OPEN' };
   const large = await measure(packetBytes);
   if (large === 'ARRIVED') return { state: 'OPEN' };
   const small = await measure(smallPacketBytes);
@@ -128,7 +162,7 @@ export const measureDataPath = async (
   const largeAgain = typeof large === 'object' ? large : await measure(packetBytes);
   if (largeAgain === 'ARRIVED') return { state: 'OPEN' };
   if (typeof largeAgain === 'object') return { state: 'INCONCLUSIVE', isPortOpen: true, ...largeAgain };
-  const mtu = await findMtu();
+  const mtu = knownMtu ?? (await findMtu());
   const reason = `packets of ${packetBytes} bytes are lost, and only those of ${smallPacketBytes} are proven to arrive`;
   return mtu === null ? { state: 'INCONCLUSIVE', isPortOpen: true, reason } : { state: 'MTU_LOW', mtu };
 };

@@ -9,6 +9,10 @@ export const gossipPort = 7_946;
 /** The VXLAN port. `docker swarm init --data-path-port` overrides it. */
 export const defaultDataPathPort = 4_789;
 
+/** Names the ports that all nodes need between each other. */
+export const formatOverlayPorts = (dataPathPort: number | null | undefined): string =>
+  `${gossipPort}/tcp, ${gossipPort}/udp and ${dataPathPort || defaultDataPathPort}/udp`;
+
 /**
  * A host's role in the probes. `isNamed` means that the preflight was requested for it. `managerListenPort`
  * is null unless it is or will be a manager.

@@ -3,7 +3,7 @@ import { listCandidateAddresses } from '../addresses.ts';
 import type { AgentConnections } from '../agents/agent-connections.ts';
 import type { HostDeps } from '../deps.ts';
 import { getUnreachableFailure, type Host, isClusterMember } from '../host.ts';
-import { type DataPathDeps, findDataPathAddress } from './check-data-paths.ts';
+import type { DataPathChecker } from './check-data-paths.ts';
 import type { HostAddresses, RequestedAddresses } from './check-hosts.ts';
 import type { LinkEnd } from './member-links.ts';
 import { managerPort } from './pairs.ts';
@@ -107,12 +107,12 @@ export const listParticipants = (
 
 /** A member is tested at the data path address that it joined with, unless the caller chose one. */
 export const withSwarmDataPath = async (
-  deps: DataPathDeps,
+  { dataPaths }: { dataPaths: DataPathChecker },
   plan: HostSelection,
   participant: Participant,
 ): Promise<Participant & LinkEnd> => {
   const { host, addresses } = participant;
-  const { address: swarmDataPath, isGuessed } = await findDataPathAddress(deps, host);
+  const { address: swarmDataPath, isGuessed } = await dataPaths.addresses.read(host);
   const requested = plan.hosts.find((entry) => entry.host === host.id);
   const isChosen = Boolean(requested?.dataPathAddr ?? requested?.advertiseAddr);
   const dataPath = isChosen ? addresses.dataPath : (swarmDataPath ?? addresses.dataPath);

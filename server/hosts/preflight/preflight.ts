@@ -13,12 +13,7 @@ import { getHostClusterId } from '../host.ts';
 import { isAddressChangeEvident } from '../renames.ts';
 import { checkAddressPool, checkNetworkSubnets, type ListClusterNetworks } from './address-pool.ts';
 import { checkBlockedPorts, checkTakenPorts, checkUntestedPorts } from './blocked-ports.ts';
-import {
-  type CheckedDataPath,
-  createCheckDataPaths,
-  type DataPathDeps,
-  type DataPathLink,
-} from './check-data-paths.ts';
+import type { CheckedDataPath, DataPathChecker, DataPathLink } from './check-data-paths.ts';
 import {
   checkEngineSettings,
   checkFirewallBackends,
@@ -80,10 +75,10 @@ const inputSchema = z
   });
 type PreflightInput = z.infer<typeof inputSchema>;
 
-type Deps = Pick<HostDeps, 'hosts' | 'agentConnections'> &
-  DataPathDeps &
+type Deps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'clock'> &
   PublishedPortDeps &
   MemberLinkDeps & {
+    dataPaths: DataPathChecker;
     probePorts: ProbePorts;
     scopeOf: GetClusterScope;
     networksOf: ListClusterNetworks;
@@ -241,9 +236,8 @@ const runPreflight = async (
 
 export const preflightMutation = defineMutation('preflight', 'host:preflight', inputSchema);
 
-export const preflightAction = (deps: Deps) => {
-  const checkDataPaths = createCheckDataPaths(deps);
-  return defineAction({
+export const preflightAction = (deps: Deps) =>
+  defineAction({
     ...preflightMutation,
     traits: { stackAccess: 'none' },
     writes: null,
@@ -273,7 +267,7 @@ export const preflightAction = (deps: Deps) => {
       const readiness = await run.step(
         'probe',
         null,
-        () => runPreflight(deps, plan, (links) => checkDataPaths(links, run)),
+        () => runPreflight(deps, plan, (links) => deps.dataPaths.check(links, run)),
         ({ links, findings }) => `${links.length} links, ${findings.length} findings`,
       );
       run.report(readiness);
@@ -281,4 +275,3 @@ export const preflightAction = (deps: Deps) => {
       run.observed(startedAt);
     },
   });
-};

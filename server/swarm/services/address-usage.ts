@@ -38,11 +38,11 @@ const getCapacity = ({ subnets }: Network): number =>
     })
     .reduce((sum, count) => sum + count, 0);
 
-const publishesThroughIngress = ({ ports }: Pick<Service, 'ports'>): boolean =>
+export const publishesThroughIngress = ({ ports }: Pick<Service, 'ports'>): boolean =>
   ports.some(({ mode }) => mode === 'ingress');
 
 /** During an update, a task can be on other networks than its service. */
-const listTaskNetworks = (service: Service, { spec }: Task): readonly string[] =>
+export const listTaskNetworks = (service: Service, { spec }: Task): readonly string[] =>
   Array.isArray(spec.Networks)
     ? spec.Networks.flatMap((entry: unknown) => (isObject(entry) ? String(entry.Target) : []))
     : service.networks;

@@ -1,5 +1,6 @@
 // The dependencies of a rolling maintenance.
 
+import type { DataPathChecker } from '../../../hosts/preflight/check-data-paths.ts';
 import type { DrainDeps } from '../../../swarm/drain/drain-plan.ts';
 import type { MembershipDeps } from '../../../swarm/membership/deps.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
@@ -7,4 +8,9 @@ import type { EngineOutages } from './engine-outages.ts';
 import type { MaintenanceHooks } from './hooks.ts';
 
 export type MaintenanceDeps = DrainDeps &
-  MembershipDeps & { hooks: MaintenanceHooks; engineOutages: EngineOutages; dataTracker: DataTracker };
+  MembershipDeps & {
+    hooks: MaintenanceHooks;
+    engineOutages: EngineOutages;
+    dataTracker: DataTracker;
+    dataPaths: DataPathChecker;
+  };

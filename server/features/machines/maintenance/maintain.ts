@@ -15,6 +15,7 @@ import { awaitEmpty, restoreAvailability } from '../../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../../swarm/nodes/plan.ts';
 import { retryRead } from '../../../swarm/services/temporary/remove-temporary.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
+import { recordNetwork, waitForPaths, waitForTables } from './await-network.ts';
 import { recordOpenPorts } from './await-ports.ts';
 import { waitForRecovery } from './await-recovery.ts';
 import { getExpectedServices, waitForServices } from './await-services.ts';
@@ -135,7 +136,7 @@ export const maintainNode = async (
     if (waitsAgain) {
       work.wentOn = null;
       recordRestartMarkers(deps, plan, node);
-    }
+    } else if (!(await waitForPaths(deps, run, plan, node))) return false;
     await enterPhase(waitsAgain ? 'GO_AHEAD' : 'ACTIVATE');
     return true;
   };
@@ -147,11 +148,12 @@ export const maintainNode = async (
         await run.step('activate', nodeId, () =>
           restoreAvailability(deps, run, clusterId, nodeId, work.earlier),
         );
-      if (getExpectedServices(deps, plan, nodeId, work).length === 0) return;
+      if (getExpectedServices(deps, plan, nodeId, work).length === 0 && !work.network) return;
       work.activatedAt = deps.clock.now().toISOString();
       await enterPhase('WORKLOAD');
     }
     await waitForServices(deps, run, plan, node);
+    await waitForTables(deps, run, plan, node);
   };
 
   /** @returns false if cancelled before the node's return. */
@@ -166,6 +168,7 @@ export const maintainNode = async (
     if (work.phase === 'DRAIN') {
       await recordDataHomes(deps, run, plan);
       await recordOpenPorts(deps, run, plan, node);
+      await recordNetwork(deps, run, plan, node);
     }
     await run.persist();
     if (work.phase === 'DRAIN') {

@@ -113,6 +113,8 @@ export type NodeMaintenance = {
   waitEndedBy?: string;
   /** The published ports that connected before the drain. */
   openPorts?: ProbedPort[];
+  /** The overlay network before the drain: the tested peers, and the keys of network-check.ts that worked or failed. */
+  network?: { peerIds: string[]; working: string[]; unknownTasks: string[] };
   hasReturnHookSucceeded?: boolean;
 };
 

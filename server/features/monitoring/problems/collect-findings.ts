@@ -2,7 +2,6 @@
 
 import type { ApiKeys } from '../../../access/api-keys.ts';
 import type { RejectedAgents } from '../../../hosts/agents/rejected-agents.ts';
-import type { DataPathFaults } from '../../../hosts/preflight/data-path-faults.ts';
 import type { SuspendedEnrolments } from '../../../hosts/suspended-enrolments.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import type { Platform } from '../../../platform/platform.ts';
@@ -13,6 +12,7 @@ import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { isListedMissing } from '../../../swarm/clusters/health/diagnose-node.ts';
 import type { NodeChangeHistory } from '../../../swarm/nodes/change-history.ts';
 import type { Outages } from '../../../swarm/outages/open.ts';
+import type { NetworkWatcher } from '../../../swarm/overlay/watch.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import { isHome, isLocal } from '../../../swarm/services/data/locate-data.ts';
 import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
@@ -96,7 +96,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   webhooks: { list(): readonly DeliveryTarget[]; onChange(listener: () => void): void };
   rejectedAgents: RejectedAgents;
   suspendedEnrolments: SuspendedEnrolments;
-  dataPathFaults: DataPathFaults;
+  networkWatcher: NetworkWatcher;
   dataTracker: DataTracker;
   oldTasks: OldTaskReader;
   ephemeralHosts: EphemeralHosts;
@@ -149,7 +149,7 @@ export const createFindingCollector = (
   hosts.onRemove(wake);
   hosts.onRemove(disks.forget);
   rejectedAgents.onChange(wake);
-  sources.dataPathFaults.onChange(wake);
+  sources.networkWatcher.onChange(wake);
   sources.repositories.onChange(wake);
   sources.gitSources.onChange(wake);
   sources.webhooks.onChange(wake);

@@ -1,71 +1,86 @@
-// Reports the faults that preflights and joins found on the data path, until a preflight clears them.
+// Reports the paths between nodes on which the packets of overlay networks are lost.
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
-import { formatDirections } from '../../../hosts/format-directions.ts';
 import type { DataPathFault } from '../../../hosts/preflight/data-path-faults.ts';
 import { mtuOption } from '../../../hosts/preflight/overlay-mtu.ts';
-import type { Hosts } from '../../../hosts/registry.ts';
-import { viewStep } from '../../../platform/next-step.ts';
-import { skep } from '../../../platform/steps/skep.ts';
-import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import { formatOverlayPorts } from '../../../hosts/preflight/pairs.ts';
+import { formatSortedNames } from '../../../platform/format-names.ts';
+import { isPathUsed, type NetworkAssessment, type PathGroup } from '../../../swarm/overlay/assess-network.ts';
+import { type NetworkContext, summarizePaths } from './network-finding.ts';
 import type { DetectedProblem } from './problem.ts';
 
-export const detectDataPathProblems = (
-  cluster: Cluster,
-  faults: readonly DataPathFault[],
-  hosts: Pick<Hosts, 'find'>,
+const isHarmful = ({ paths }: PathGroup<DataPathFault>): boolean =>
+  paths.some((path) => isPathUsed(path) && !path.detail.isGuessed);
+
+const explainGuess = ({ paths }: PathGroup<DataPathFault>): string =>
+  paths.every(({ detail }) => detail.isGuessed)
+    ? '. Skep tested the node addresses, so this does no harm if the nodes joined with another --data-path-addr'
+    : '';
+
+/** @param isGossipBroken whether gossip fails between the same nodes, so that the firewall closes more than one port. */
+const detectBlockedPaths = (
+  context: NetworkContext,
+  group: PathGroup<DataPathFault>,
+  isGossipBroken: boolean,
 ): DetectedProblem[] => {
-  const getName = (id: string): string => hosts.find(id)?.name ?? id;
-  const summarize = (group: readonly DataPathFault[]) => {
-    // A preflight tests both directions between a named host and all others. The host with more faults is
-    // the likelier cause.
-    const named = new Set<string>();
-    const counts = new Map<string, number>();
-    for (const id of group.flatMap(({ from, to }) => [from, to])) counts.set(id, (counts.get(id) ?? 0) + 1);
-    for (const { from, to } of group)
-      if (!named.has(from) && !named.has(to))
-        named.add((counts.get(from) ?? 0) > (counts.get(to) ?? 0) ? from : to);
-    const names = [...named].map(getName).sort();
-    return {
-      directions: formatDirections(group.map(({ from, to }) => ({ from: getName(from), to: getName(to) }))),
-      command: skep.preflight(names, cluster.name),
-      base: {
-        clusterId: cluster.id,
-        subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
-        since: new Date(group.map(({ foundAt }) => foundAt).sort()[0] ?? 0),
-        graceMs: 0,
-      },
-    };
-  };
-  const findings: DetectedProblem[] = [];
-  const blocked = faults.filter(({ kind }) => kind === 'BLOCKED');
-  if (blocked[0]) {
-    const { directions, command, base } = summarize(blocked);
-    const port = `${blocked[0].port}/udp`;
-    findings.push({
+  const [first] = group.paths;
+  if (!first) return [];
+  const { base, usage, blamed, between, directions, toTestStep } = summarizePaths(context, group);
+  const [port, allPorts] = [`${first.detail.port}/udp`, formatOverlayPorts(first.detail.port)];
+  return [
+    {
       ...base,
       kind: 'DATA_PATH_BLOCKED',
-      severity: 'ERROR',
-      what: `overlay networks of ${cluster.name} lose all traffic between some nodes`,
-      cause: `the last check found ${port} blocked ${directions}`,
-      next: viewStep(`Open ${port} in the firewalls on the way, for every node, then check again`, command),
-    });
-  }
-  const narrow = faults.flatMap((fault) => (fault.kind === 'MTU_LOW' ? [fault] : []));
-  const [narrowest] = narrow.toSorted((a, b) => a.mtu - b.mtu);
-  if (narrowest) {
-    const { directions, command, base } = summarize(narrow);
-    const { mtu, requiredMtu } = narrowest;
-    findings.push({
+      severity: isHarmful(group) ? 'ERROR' : 'NOTE',
+      what: `overlay networks of ${context.cluster.name} lose ${blamed ? `the traffic of ${blamed}` : `all traffic ${between}`}`,
+      cause: `${port} is blocked ${directions}${isGossipBroken ? ', and gossip on port 7946 fails too' : ''}${explainGuess(group) || usage}`,
+      next: toTestStep(
+        isGossipBroken
+          ? `Open ${allPorts} in both directions ${between}, and for every other node. Then test the ports`
+          : `Open ${port} ${directions}, in the firewalls of these hosts and between them. Every node must reach every other on ${allPorts}. Then test the ports`,
+      ),
+    },
+  ];
+};
+
+const detectNarrowPaths = (context: NetworkContext, group: PathGroup<DataPathFault>): DetectedProblem[] => {
+  const [narrowest] = group.paths
+    .flatMap(({ detail }) => (detail.kind === 'MTU_LOW' ? [detail] : []))
+    .sort((a, b) => a.mtu - b.mtu);
+  if (!narrowest) return [];
+  const { mtu, requiredMtu } = narrowest;
+  const { base, usage, blamed, between, directions, toTestStep } = summarizePaths(context, group);
+  const names = group.paths.flatMap(({ networks }) => networks ?? []);
+  const networks =
+    names.length > 0
+      ? `the ${new Set(names).size === 1 ? 'network' : 'networks'} ${formatSortedNames(names)}`
+      : 'the overlay networks';
+  return [
+    {
       ...base,
       kind: 'PATH_MTU_LOW',
-      severity: 'WARNING',
-      what: `overlay networks of ${cluster.name} lose large packets between some nodes`,
-      cause: `they send packets of ${requiredMtu} bytes, but the last check found an MTU of ${mtu} ${directions}`,
-      next: viewStep(
-        `Raise the MTU to ${requiredMtu}, or create the networks again with --opt ${mtuOption}=${quoteForShell(mtu)}. Then check again`,
-        command,
+      severity: isHarmful(group) ? 'WARNING' : 'NOTE',
+      what: `overlay networks of ${context.cluster.name} lose large packets ${blamed ? `of ${blamed}` : between}`,
+      cause: `they send packets of ${requiredMtu} bytes, but the MTU is ${mtu} ${directions}, so large requests and responses hang${explainGuess(group) || usage}`,
+      next: toTestStep(
+        `Raise the MTU ${between} to ${requiredMtu}, or create ${networks} again with --opt ${mtuOption}=${quoteForShell(mtu)}. Then test the path`,
       ),
-    });
-  }
-  return findings;
+    },
+  ];
 };
+
+/** Whether gossip fails on a path whose data path is blocked too. */
+export const isGossipAlsoBroken = ({
+  DATA_PATH_BLOCKED: blocked,
+  GOSSIP_BROKEN: gossip,
+}: NetworkAssessment): boolean => {
+  const pairs = new Set(blocked.paths.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
+  return gossip.paths.some(({ from, to, detail }) => !detail.serviceIds && pairs.has(`${from} ${to}`));
+};
+
+export const detectDataPathProblems = (
+  context: NetworkContext,
+  assessment: NetworkAssessment,
+): DetectedProblem[] => [
+  ...detectBlockedPaths(context, assessment.DATA_PATH_BLOCKED, isGossipAlsoBroken(assessment)),
+  ...detectNarrowPaths(context, assessment.PATH_MTU_LOW),
+];

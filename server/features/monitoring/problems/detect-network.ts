@@ -1,17 +1,19 @@
 // Runs the detectors of a swarm's network, and links the problems of nodes and services to them.
-import type { DataPathFaults } from '../../../hosts/preflight/data-path-faults.ts';
+
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
+import type { NetworkWatcher } from '../../../swarm/overlay/watch.ts';
 import { createAddressUsageCache } from '../../../swarm/services/full-subnet.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import { createManagerAddressDetector } from './detect-manager-address.ts';
-import { createGossipDetector } from './detect-network-gossip.ts';
-import { detectDataPathProblems } from './detect-network-paths.ts';
+import { detectBrokenGossip } from './detect-network-gossip.ts';
+import { detectDataPathProblems, isGossipAlsoBroken } from './detect-network-paths.ts';
 import { detectFullSubnets } from './detect-network-subnets.ts';
-import type { DetectedProblem, Problem, ProblemKind } from './problem.ts';
+import { type DetectedProblem, getProblemId, type Problem, type ProblemKind } from './problem.ts';
 
 type Sources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
-  dataPathFaults: DataPathFaults;
+  networkWatcher: NetworkWatcher;
 };
 
 /** The problems of a service that a lack of addresses causes. Rejected tasks count as crashes. */
@@ -23,11 +25,22 @@ const starvedKinds: ReadonlySet<ProblemKind> = new Set([
   'RUN_FAILED',
 ]);
 
-export const createNetworkDetector = ({ clusters, hosts, state, dataPathFaults }: Sources) => {
-  const gossip = createGossipDetector(hosts);
+export const createNetworkDetector = ({ clusters, hosts, state, networkWatcher }: Sources) => {
   const addMovedManagers = createManagerAddressDetector(hosts);
   const getAddressUsage = createAddressUsageCache(state, clusters);
-  clusters.onForgotten(gossip.forget);
+
+  const detectBrokenPaths = (cluster: Cluster): DetectedProblem[] => {
+    const assessment = networkWatcher.getAssessment(cluster.id);
+    if (!assessment) return [];
+    const paths = detectDataPathProblems({ cluster, hosts }, assessment);
+    // The problem of the blocked port then names all ports.
+    const cover = isGossipAlsoBroken(assessment) && paths.find(({ severity }) => severity === 'ERROR');
+    const gossip = detectBrokenGossip({ cluster, hosts }, assessment.GOSSIP_BROKEN, state);
+    return [
+      ...paths,
+      ...gossip.map((finding) => ({ ...finding, coveredBy: cover ? getProblemId(cover) : null })),
+    ];
+  };
 
   return {
     /** Returns the findings of all other detectors, with those of the network. */
@@ -36,13 +49,9 @@ export const createNetworkDetector = ({ clusters, hosts, state, dataPathFaults }
       const causes = new Map<string, string>();
       const live = clusters.list().filter(({ dissolvedAt }) => !dissolvedAt);
       for (const cluster of live) {
-        findings.push(...detectDataPathProblems(cluster, dataPathFaults.list(cluster.id), hosts));
-        if (cluster.readError) {
-          gossip.forget(cluster.id);
-          continue;
-        }
+        if (cluster.readError) continue;
         const subnets = detectFullSubnets(cluster, getAddressUsage(cluster), now);
-        findings.push(...gossip.detect(cluster, now), ...subnets.findings);
+        findings.push(...detectBrokenPaths(cluster), ...subnets.findings);
         for (const [serviceId, problemId] of subnets.causes) causes.set(serviceId, problemId);
       }
       const linked = others.map((finding) => {
@@ -62,7 +71,10 @@ export const createNetworkDetector = ({ clusters, hosts, state, dataPathFaults }
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (!cluster || cluster.dissolvedAt) return false;
       if (kind === 'MANAGER_ADDRESS_CHANGED') return isSettling;
-      if (kind === 'GOSSIP_BROKEN') return isSettling || cluster.readError !== null;
+      const isNetworkUnknown =
+        cluster.readError !== null || networkWatcher.getAssessment(cluster.id) === null;
+      if (kind === 'GOSSIP_BROKEN') return isSettling || isNetworkUnknown;
+      if (kind === 'DATA_PATH_BLOCKED' || kind === 'PATH_MTU_LOW') return isNetworkUnknown;
       if (kind !== 'SUBNET_FULL') return false;
       const isRead = state.networks(cluster.id) !== null && state.readAt(cluster.id).tasks !== null;
       return !isRead || cluster.readError !== null;

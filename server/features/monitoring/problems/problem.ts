@@ -72,9 +72,8 @@ export const problemKinds = {
     'After a restore of the server, install commands add no hosts until an admin confirms them.',
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
   GOSSIP_BROKEN: 'Nodes do not exchange the state of overlay networks (port 7946).',
-  DATA_PATH_BLOCKED: 'A preflight or a join found the port of overlay networks blocked between nodes.',
-  PATH_MTU_LOW:
-    'A preflight found that the packets of overlay networks are too large for the path between nodes.',
+  DATA_PATH_BLOCKED: 'The port of overlay networks (4789/udp) is blocked between nodes.',
+  PATH_MTU_LOW: 'The packets of overlay networks are too large for the path between nodes.',
   SUBNET_FULL: 'An overlay network has no free IP addresses, or almost none.',
   ENGINE_DOWN: 'The Docker Engine of a host does not answer.',
   SWARM_ERROR:

@@ -8,7 +8,7 @@ import type { MembershipDeps } from '../deps.ts';
 import type { JoinPlan } from './join-plan.ts';
 
 /**
- * Stores the blocked data paths to a new member, in place of those to its earlier node. Only a preflight clears such a
+ * Stores the blocked data paths to a new member, in place of those to its earlier node. Only a later test clears such a
  * fault, so none is stored for an agent that cannot run that test.
  */
 export const storeBlockedPaths = (

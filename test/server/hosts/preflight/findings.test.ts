@@ -2,13 +2,9 @@
 // which hosts are paired.
 import { describe, expect, it } from 'vitest';
 import type { HostReport } from '../../../../protocol/report.ts';
-import { detectDataPathProblems } from '../../../../server/features/monitoring/problems/detect-network-paths.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import { checkBlockedPorts } from '../../../../server/hosts/preflight/blocked-ports.ts';
-import {
-  createCheckDataPaths,
-  type DataPathDeps,
-} from '../../../../server/hosts/preflight/check-data-paths.ts';
+import { createDataPathChecker } from '../../../../server/hosts/preflight/check-data-paths.ts';
 import { checkHostnames, checkHosts } from '../../../../server/hosts/preflight/check-hosts.ts';
 import type { DataPathFault } from '../../../../server/hosts/preflight/data-path-faults.ts';
 import { hasEngineFault, isEngineTooOld } from '../../../../server/hosts/preflight/engine-faults.ts';
@@ -350,7 +346,7 @@ describe('a data path on which all packets to and from w2 are lost', () => {
       clock: { now: () => new Date(0) },
       commands: { read: async () => ({ count: 0, atMs: 0, error: 'EPERM' }) },
       dataPathFaults: { update: async (_: unknown, found: DataPathFault[]) => void stored.push(...found) },
-    } as unknown as DataPathDeps;
+    } as unknown as Parameters<typeof createDataPathChecker>[0];
     const links = await selectMemberLinks(
       {
         ...deps,
@@ -370,7 +366,7 @@ describe('a data path on which all packets to and from w2 are lost', () => {
       ] as ProbedLink[],
     );
     const { signal } = new AbortController();
-    const checked = await createCheckDataPaths(deps)([...links.values()], { signal, cancel: signal });
+    const checked = await createDataPathChecker(deps).check([...links.values()], { signal, cancel: signal });
     expect(checked.map(({ result }) => result.state)).toEqual(Array(4).fill('BLOCKED'));
     return stored;
   };
@@ -380,11 +376,10 @@ describe('a data path on which all packets to and from w2 are lost', () => {
     expect(await listStoredFaults('FILTERED', false)).toEqual([]);
   });
 
-  it('is a problem otherwise, whose step names w2', async () => {
+  it('is stored otherwise, in each direction', async () => {
     const faults = await listStoredFaults('OPEN', false);
-    const find = (id: string) => hosts.find((host) => host.id === id) ?? null;
-    expect(detectDataPathProblems({ id: 'c', name: 'prod' } as never, faults, { find })).toMatchObject([
-      { kind: 'DATA_PATH_BLOCKED', next: { command: 'skep preflight --cluster prod w2' } },
-    ]);
+    expect(faults.map(({ from, to, kind }) => `${from} ${to} ${kind}`).sort()).toEqual(
+      ['m1 w2', 'w1 w2', 'w2 m1', 'w2 w1'].map((direction) => `${direction} BLOCKED`),
+    );
   });
 });

@@ -1,6 +1,8 @@
-// Broken gossip, from the peers that agents report. Simulated engines do not gossip; test/e2e/outages has real ones.
+// Broken gossip, from the peers that agents report, with exact times. test/server/swarm/overlay has whole systems.
 import { expect, it } from 'vitest';
-import { createGossipDetector } from '../../../../../server/features/monitoring/problems/detect-network-gossip.ts';
+import { detectBrokenGossip } from '../../../../../server/features/monitoring/problems/detect-network-gossip.ts';
+import { groupGossipGaps } from '../../../../../server/swarm/overlay/assess-network.ts';
+import { createGossipTracker } from '../../../../../server/swarm/overlay/gossip.ts';
 
 type Views = Record<string, string[] | null | undefined>;
 const all = ['m1', 'w1', 'w2'];
@@ -20,16 +22,28 @@ const createObserver = () => {
       overlay: { gossipPeers: current[id] },
     },
   });
-  const { detect } = createGossipDetector({ findByMember });
+  const hosts = { findByMember };
+  const track = createGossipTracker(hosts);
+  let blamedIds: ReadonlySet<string> = new Set();
   return (second: number, views: Views, down: string[] = []): string | undefined => {
     current = views;
     const nodes = all.map((id) => ({
       id,
       status: { state: down.includes(id) ? 'DOWN' : 'READY' },
       managerStatus: id === 'm1' ? {} : null,
+      faults: blamedIds.has(id) ? { network: { cause: 'GOSSIP_BROKEN' } } : {},
     }));
     const cluster: any = { id: 'c', name: 'shop', nodes: new Map(nodes.map((node) => [node.id, node])) };
-    return detect(cluster, new Date(second * 1_000)).find(({ graceMs }) => graceMs === 0)?.what;
+    const group = groupGossipGaps(
+      cluster,
+      track(cluster, second * 1_000),
+      [],
+      () => ['back'],
+      second * 1_000,
+    );
+    blamedIds = group.blamedIds;
+    const findings = detectBrokenGossip({ cluster, hosts }, group, { service: () => null });
+    return findings.find(({ graceMs }) => graceMs === 0)?.what;
   };
 };
 
@@ -52,11 +66,11 @@ it.each([
   expect(observe(120, without('w2'))).toBe('overlay networks of shop do not reach w2');
 });
 
-it('does not name a node that restarts while another one is cut off', () => {
+it('blames no node while its peers do not reach each other either', () => {
   const observe = createObserver();
   observe(0, without('w2'));
   expect(observe(120, { m1: ['m1'], w1: ['w1'], w2: ['w2'] })).toBe(
-    'overlay networks of shop do not reach w2',
+    'overlay networks of shop do not work between w2 and m1, w1',
   );
 });
 

@@ -1,0 +1,102 @@
+// Combines the stored faults of the data path and the gaps of gossip into the broken paths of a cluster, and the nodes
+// that cause them. The functions are pure.
+import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
+import type { Cluster } from '../clusters/cluster.ts';
+import type { NetworkFault } from '../clusters/health/node-faults.ts';
+import type { ListNetworks } from './attachments.ts';
+import { blameNodes, type Path } from './blame.ts';
+import { type GossipGap, type GossipView, gossipGraceMs } from './gossip.ts';
+
+type Cause = NetworkFault['cause'];
+
+/** `networks` names those that use the path. It is null if that is unknown, which counts as in use. */
+export type BrokenPath<Detail> = Path & {
+  sinceMs: number;
+  networks: readonly string[] | null;
+  detail: Detail;
+};
+
+/** `blamedIds` are the nodes that explain some of the paths. */
+export type PathGroup<Detail> = { paths: BrokenPath<Detail>[]; blamedIds: ReadonlySet<string> };
+
+export type NetworkAssessment = {
+  DATA_PATH_BLOCKED: PathGroup<DataPathFault>;
+  GOSSIP_BROKEN: PathGroup<GossipGap>;
+  PATH_MTU_LOW: PathGroup<DataPathFault>;
+};
+
+/** In the order in which they become the cause of a node's health. */
+const causes: readonly Cause[] = ['DATA_PATH_BLOCKED', 'GOSSIP_BROKEN', 'PATH_MTU_LOW'];
+
+/** Agents report one loss of gossip at different times. The first gap alone does not show which node is cut off. */
+const reportSkewMs = 30_000;
+
+export const isPathUsed = ({ networks }: BrokenPath<unknown>): boolean => networks?.length !== 0;
+
+/**
+ * @param isEvidence whether a path is certain enough to blame a node for it.
+ * @param areConnected whether two nodes are known not to have this fault between them.
+ */
+export const groupPaths = <Detail>(
+  { nodes }: Cluster,
+  cause: Cause,
+  paths: readonly BrokenPath<Detail>[],
+  {
+    isEvidence,
+    areConnected,
+  }: { isEvidence: (detail: Detail) => boolean; areConnected: (a: string, b: string) => boolean },
+): PathGroup<Detail> => {
+  const isUp = (id: string): boolean => (nodes.get(id)?.status.state ?? 'DOWN') !== 'DOWN';
+  // The outage of a node is a problem of its own.
+  const current = paths.filter(({ from, to }) => isUp(from) && isUp(to));
+  if (current.length === 0) return { paths: [], blamedIds: new Set() };
+  const blamedIds = blameNodes(
+    current.filter(({ detail }) => isEvidence(detail)),
+    {
+      areConnected,
+      isBlamed: (id) => nodes.get(id)?.faults?.network?.cause === cause,
+      isManager: (id) => Boolean(nodes.get(id)?.managerStatus),
+      upCount: [...nodes.keys()].filter(isUp).length,
+    },
+  );
+  return { paths: current, blamedIds };
+};
+
+/** @param taskGaps the tasks that engines lack. They count only between engines that gossip with each other. */
+export const groupGossipGaps = (
+  cluster: Cluster,
+  gossip: GossipView,
+  taskGaps: readonly GossipGap[],
+  listNetworks: ListNetworks,
+  nowMs: number,
+): PathGroup<GossipGap> => {
+  const gaps = [...gossip.gaps, ...taskGaps.filter(({ from, to }) => gossip.areConnected(from, to))];
+  const hasLastingGap = gaps.some(({ isLasting }) => isLasting);
+  const taskPairs = new Set(taskGaps.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
+  return groupPaths(
+    cluster,
+    'GOSSIP_BROKEN',
+    gaps.map((gap) => ({
+      from: gap.from,
+      to: gap.to,
+      sinceMs: gap.sinceMs,
+      networks: listNetworks(gap),
+      detail: gap,
+    })),
+    {
+      isEvidence: ({ sinceMs }) => hasLastingGap && nowMs - sinceMs >= gossipGraceMs - reportSkewMs,
+      areConnected: (a, b) => gossip.areConnected(a, b) && !taskPairs.has(`${a} ${b}`),
+    },
+  );
+};
+
+/** Returns the fault that impairs a node: it is blamed for a path that a service uses. */
+export const findNetworkFault = (assessment: NetworkAssessment, nodeId: string): NetworkFault | null => {
+  for (const cause of causes) {
+    const { paths, blamedIds }: PathGroup<unknown> = assessment[cause];
+    const own = blamedIds.has(nodeId) ? paths.filter(({ from, to }) => from === nodeId || to === nodeId) : [];
+    if (own.some(isPathUsed))
+      return { cause, since: new Date(Math.min(...own.map(({ sinceMs }) => sinceMs))).toISOString() };
+  }
+  return null;
+};

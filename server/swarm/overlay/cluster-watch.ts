@@ -1,0 +1,129 @@
+// Watches the overlay network of one cluster, and stores the faults of its nodes.
+import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import type { Cluster } from '../clusters/cluster.ts';
+import { storeNodeFaults } from '../clusters/health/store-node-faults.ts';
+import type { Clusters } from '../clusters/registry.ts';
+import {
+  findNetworkFault,
+  groupGossipGaps,
+  groupPaths,
+  isPathUsed,
+  type NetworkAssessment,
+  type PathGroup,
+} from './assess-network.ts';
+import { createUsageTracker } from './attachments.ts';
+import { createGossipTracker } from './gossip.ts';
+import { allowsRoutineProbes, listOverlayMembers } from './members.ts';
+import type { MissingTaskDeps } from './missing-tasks.ts';
+import { createEventDetector } from './network-events.ts';
+import type { FaultKind } from './probe-ledger.ts';
+import { createProber, type ProberDeps } from './prober.ts';
+import { createTableChecks } from './table-checks.ts';
+
+export type ClusterWatchDeps = ProberDeps &
+  MissingTaskDeps & { config: { networkProbes: 'on' | 'off' }; hosts: Hosts; clusters: Clusters };
+
+/** The first probes and reads after a start of the server have ended by then. */
+const settleMs = 30_000;
+
+export const createClusterWatch = (deps: ClusterWatchDeps) => {
+  const { config, hosts, clusters, state, dataPathFaults, clock } = deps;
+  const settledAtMs = clock.monotonicMs() + settleMs;
+  const detectEvents = createEventDetector();
+  const tables = createTableChecks(deps);
+  let trackGossip = createGossipTracker(hosts);
+  let assessment: NetworkAssessment | null = null;
+  const trackUsage = createUsageTracker(state);
+
+  const prober = createProber(deps, (fault) => {
+    const paths = assessment?.[fault.kind === 'BLOCKED' ? 'DATA_PATH_BLOCKED' : 'PATH_MTU_LOW'].paths ?? [];
+    const path = paths.find(({ detail }) => detail.from === fault.from && detail.to === fault.to);
+    return !path || isPathUsed(path);
+  });
+
+  const getNodeId = (hostId: string): string => hosts.find(hostId)?.membership?.nodeId ?? '';
+  const getHostId = (nodeId: string): string => hosts.findByMember(nodeId)?.id ?? '';
+
+  /** Only a fault that is tested again may impair a node, because nothing else would end it. */
+  const isRetested = ({ from, to, isGuessed }: DataPathFault): boolean =>
+    config.networkProbes === 'on' &&
+    !isGuessed &&
+    [from, to].map(hosts.find).every((host) => host !== null && allowsRoutineProbes(host));
+
+  const assess = (cluster: Cluster): NetworkAssessment => {
+    const nowMs = clock.now().getTime();
+    const listNetworks = trackUsage(cluster.id, nowMs);
+    const groupFaults = (
+      cause: 'DATA_PATH_BLOCKED' | 'PATH_MTU_LOW',
+      kind: FaultKind,
+    ): PathGroup<DataPathFault> => {
+      const paths = dataPathFaults.list(cluster.id).flatMap((fault) => {
+        const path = { from: getNodeId(fault.from), to: getNodeId(fault.to) };
+        return fault.kind === kind
+          ? { ...path, sinceMs: Date.parse(fault.foundAt), networks: listNetworks(path), detail: fault }
+          : [];
+      });
+      const areConnected = (a: string, b: string): boolean =>
+        prober.areConnected(getHostId(a), getHostId(b), kind);
+      return groupPaths(cluster, cause, paths, { isEvidence: isRetested, areConnected });
+    };
+    return {
+      DATA_PATH_BLOCKED: groupFaults('DATA_PATH_BLOCKED', 'BLOCKED'),
+      GOSSIP_BROKEN: groupGossipGaps(
+        cluster,
+        trackGossip(cluster, nowMs),
+        tables.listGaps(),
+        listNetworks,
+        nowMs,
+      ),
+      PATH_MTU_LOW: groupFaults('PATH_MTU_LOW', 'MTU_LOW'),
+    };
+  };
+
+  /** The paths of a node that is down are tested when it returns. Those of a blamed node must then pass first. */
+  const dropFaultsOfDownNodes = ({ id, nodes }: Cluster): Promise<void> =>
+    dataPathFaults.update(
+      ({ clusterId, from, to }) =>
+        clusterId === id &&
+        config.networkProbes === 'on' &&
+        [from, to].some((hostId) => {
+          const node = nodes.get(getNodeId(hostId));
+          return node?.status.state === 'DOWN' && !node.faults?.network;
+        }),
+      [],
+    );
+
+  return {
+    /** Null while the cluster cannot be read, and shortly after the start. */
+    getAssessment: (): NetworkAssessment | null => assessment,
+    probe: async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
+      const members = listOverlayMembers(cluster, hosts);
+      const events = detectEvents(members);
+      for (const member of [...events.started, ...events.withChangedGossip])
+        tables.request(member, clock.now().getTime());
+      await tables.runDue(cluster, members, clock.now().getTime());
+      await prober.run(cluster, members, events, signal);
+    },
+    update: async (cluster: Cluster): Promise<void> => {
+      const isSettling = clock.monotonicMs() < settledAtMs;
+      const isWaitingForTasks =
+        isSettling && (state.readAt(cluster.id).tasks === null || state.networks(cluster.id) === null);
+      if (cluster.readError || isWaitingForTasks) {
+        // Gaps are timed anew after a period in which they could not be observed.
+        trackGossip = createGossipTracker(hosts);
+        assessment = null;
+        return;
+      }
+      const current = assess(cluster);
+      assessment = current;
+      const changes = [...cluster.nodes.values()].flatMap(({ id, status, faults }) => {
+        const [stored, fault] = [faults?.network, findNetworkFault(current, id)];
+        const isUnknown = status.state !== 'READY' || (isSettling && stored?.cause === 'GOSSIP_BROKEN');
+        return isUnknown || stored?.cause === fault?.cause ? [] : [[id, fault] as const];
+      });
+      await storeNodeFaults(clusters, cluster.id, 'network', new Map(changes));
+      await dropFaultsOfDownNodes(cluster);
+    },
+  };
+};

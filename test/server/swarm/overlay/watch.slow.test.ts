@@ -1,0 +1,134 @@
+// The network watcher on a simulated swarm of three, without any request by a user.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { queryDatabase } from '../../../support/database.ts';
+import { engines } from '../../../support/engines.ts';
+import { waitForAgents } from '../../../support/operations.ts';
+import { type OverlaySwarm, startOverlaySwarm } from '../../../support/overlay-swarm.ts';
+import { until } from '../../../support/until.ts';
+import { connect, subscribe } from '../../../support/ws-subscriber.ts';
+
+const healthQuery =
+  'subscription($after: String) { nodeChanged(after: $after, fields: [HEALTH]) { node { hostname health { state cause } } } }';
+
+describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', () => {
+  let swarm: OverlaySwarm;
+  const waitForCauses = (causes: Record<string, string>) =>
+    until(
+      async () => {
+        expect(await swarm.readCauses()).toEqual(causes);
+        return true;
+      },
+      'the health follows',
+      60_000,
+    );
+
+  beforeAll(async () => {
+    swarm = await startOverlaySwarm({ env: { SKEP_FULL_PROBE_SECONDS: '60' } });
+  });
+  afterAll(() => swarm?.system.stop());
+
+  it('stores nothing and reads no tables while the probes pass, also with a small MTU on all hosts', async () => {
+    for (const name of ['n1', 'n2', 'n3']) swarm.overlay.mtus.set(swarm.getAddress(name), 1_450);
+    await swarm.waitForProbes('n2', 3);
+    expect(
+      await queryDatabase(swarm.system.dir, `SELECT "key" FROM "Setting" WHERE "key" = 'dataPathFaults'`),
+    ).toEqual([]);
+    expect(swarm.overlay.verboseInspectCount).toBe(0);
+    expect(await swarm.problems.list()).toEqual([]);
+    swarm.overlay.mtus.clear();
+  });
+
+  it('notes a blocked port, impairs its node once a service uses it, and ends both by itself', async () => {
+    const { system, problems } = swarm;
+    const { eventCursor: after } = await system.graphql('{ eventCursor }');
+    const reopen = swarm.drop({ to: 'n3', port: 4_789 });
+    await until(
+      async () => {
+        const { problems: all } = await system.graphql('{ problems { severity cause } }');
+        expect(all).toContainEqual({
+          severity: 'NOTE',
+          cause: '4789/udp is blocked from n1, n2 to n3. No service uses these paths at the moment',
+        });
+        return true;
+      },
+      'the port is a note',
+      60_000,
+    );
+    expect(await swarm.readCauses()).toEqual({});
+
+    await swarm.deploy();
+    await waitForCauses({ n3: 'DATA_PATH_BLOCKED' });
+    const problem = await problems.waitFor('DATA_PATH_BLOCKED');
+    expect(await problems.list()).toEqual([problem]);
+    expect(problem).toMatchObject({
+      severity: 'ERROR',
+      what: 'overlay networks of test lose the traffic of n3',
+      nextStep: {
+        text: 'Open 4789/udp from n1, n2 to n3, in the firewalls of these hosts and between them. Every node must reach every other on 7946/tcp, 7946/udp and 4789/udp. Then test the ports',
+        command: 'skep preflight --cluster test n3',
+      },
+    });
+
+    await system.server.stop();
+    await system.server.start();
+    await waitForAgents(system.graphql);
+    await swarm.waitForProbes('n2', 1);
+    expect(await swarm.readCauses()).toEqual({ n3: 'DATA_PATH_BLOCKED' });
+    reopen();
+    await problems.waitForNone();
+    const client = connect(system.server.socketUrl, system.server.adminKey);
+    const subscriber = subscribe(client, healthQuery, { after });
+    await subscriber.next(({ node }) => node.health.state === 'HEALTHY', 'the node has recovered');
+    await client.dispose();
+    expect(subscriber.received.map(({ node }) => [node.hostname, node.health.state])).toEqual([
+      ['n3', 'IMPAIRED'],
+      ['n3', 'HEALTHY'],
+    ]);
+    const history = (await problems.history()).filter(
+      ({ id, change }) => id === problem.id && change !== 'UPDATED',
+    );
+    expect(history.map(({ change }) => change)).toEqual(['ADDED', 'REMOVED']);
+  });
+
+  it('blames no node for one blocked direction', async () => {
+    const reopen = swarm.drop({ from: 'n2', to: 'n3', port: 4_789 });
+    expect(await swarm.problems.waitFor('DATA_PATH_BLOCKED')).toMatchObject({
+      what: 'overlay networks of test lose all traffic between n3 and n2',
+      cause: '4789/udp is blocked from n2 to n3',
+    });
+    await swarm.waitForProbes('n1', 1);
+    expect(await swarm.readCauses()).toEqual({});
+    reopen();
+    await swarm.problems.waitForNone();
+  });
+
+  it('finds a path that loses large packets, and names the network', async () => {
+    const reopen = swarm.drop({ from: 'n2', aboveBytes: 1_420 });
+    await waitForCauses({ n2: 'PATH_MTU_LOW' });
+    expect(await swarm.problems.waitFor('PATH_MTU_LOW')).toMatchObject({
+      cause: expect.stringContaining('packets of 1500 bytes, but the MTU is 1420 from n2 to n1, n3'),
+      nextStep: {
+        text: 'Raise the MTU between n2 and n1, n3 to 1500, or create the network back again with --opt com.docker.network.driver.mtu=1420. Then test the path',
+      },
+    });
+    reopen();
+    await waitForCauses({});
+    await swarm.problems.waitForNone();
+  });
+
+  it('names all ports if gossip is blocked too, and what remains after half a repair', async () => {
+    const { problems } = swarm;
+    const reopenGossip = swarm.drop({ to: 'n2', port: 7_946 });
+    const reopenData = swarm.drop({ to: 'n2', port: 4_789 });
+    const allPorts = 'Open 7946/tcp, 7946/udp and 4789/udp in both directions between n2 and n1, n3';
+    await waitForCauses({ n2: 'DATA_PATH_BLOCKED' });
+    expect((await problems.waitFor('DATA_PATH_BLOCKED')).nextStep.text).toContain(allPorts);
+    reopenData();
+    await waitForCauses({ n2: 'GOSSIP_BROKEN' });
+    expect((await problems.waitFor('GOSSIP_BROKEN')).nextStep.text).toContain(allPorts);
+    reopenGossip();
+    await waitForCauses({});
+    await problems.waitForNone();
+    expect(swarm.overlay.verboseInspectCount).toBe(0);
+  });
+});
