@@ -13,7 +13,7 @@ import { type Peer, startPeer } from './peer.ts';
  */
 export const sendFleetCommand = async <Result = null>(
   { port }: Peer,
-  command: 'dial' | 'cut' | 'usage-reports',
+  command: 'dial' | 'cut' | 'usage-reports' | 'block',
 ): Promise<Result> => {
   const response = await fetch(`http://127.0.0.1:${port}/${command}`, { method: 'POST' });
   const text = await response.text();

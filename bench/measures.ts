@@ -16,6 +16,7 @@ import { hostLimit } from './measures/host-limit.ts';
 import { idleMemory } from './measures/idle-memory.ts';
 import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
+import { probeCost, probeDetection } from './measures/network-probes.ts';
 import { nodeHealth } from './measures/node-health.ts';
 import { nodes } from './measures/nodes.ts';
 import { patching } from './measures/patching.ts';
@@ -31,7 +32,7 @@ import { volumeCopy, volumeDistantCopy, volumeStreamMemory } from './measures/vo
 import { whatIf } from './measures/what-if.ts';
 
 export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
-  Footprint: [idleMemory, agentTraffic, agentUsage],
+  Footprint: [idleMemory, agentTraffic, agentUsage, probeCost],
   API: [engineToSubscriber, mutationMeasure, bulkLabels, nodes, fanOut],
   Deployments: [stackDeploy, pipelineWait, gitSync],
   Patching: [patching],
@@ -41,6 +42,7 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
     largeFleet,
     storm,
     nodeHealth,
+    probeDetection,
     bootStorm,
     hostLimit,
     ephemeralHosts,

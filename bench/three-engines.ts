@@ -20,7 +20,10 @@ export type ThreeEngines = {
  * @throws Error if real engines cannot run, because timings of simulated engines are meaningless. A `short`
  * run falls back to simulated engines and logs why.
  */
-export const startThreeEngines = async (context: MeasureContext): Promise<ThreeEngines> => {
+export const startThreeEngines = async (
+  context: MeasureContext,
+  env: NodeJS.ProcessEnv = {},
+): Promise<ThreeEngines> => {
   const unavailableReason = findRealEngineBlocker();
   if (unavailableReason !== null && !context.short)
     throw new Error(`needs real engines: ${unavailableReason}`);
@@ -35,6 +38,7 @@ export const startThreeEngines = async (context: MeasureContext): Promise<ThreeE
             ? { kind: 'real', version: '20.10' }
             : { kind: 'simulated', version: '20.10', speed: 50 },
         hosts: 3,
+        env,
       }),
     (started) => started.stop(),
   );

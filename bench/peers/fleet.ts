@@ -1,7 +1,9 @@
 // Simulates the agents of a fleet in a separate process. POST /dial connects them and POST /cut disconnects
-// them. POST /usage-reports counts the usage reports that the server has accepted.
+// them. POST /usage-reports counts the usage reports that the server has accepted. POST /block drops all
+// probes to the host that was probed last.
 import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { CommandBody } from '../../protocol/commands.ts';
 import type { HostAmounts } from '../../protocol/usage.ts';
 import { startInSlices } from '../../server/platform/time-slices.ts';
 import { deserializeFleetHost, type SerializedFleetHost } from '../../test/support/fleet.ts';
@@ -21,7 +23,21 @@ const {
   usage?: UsageOptions;
   batchSize?: number;
 }>();
-const fleet = hosts.map((host) => prepareAgent(url, deserializeFleetHost(host)));
+const datagramCounts = new Map<string, number>();
+const blockedAddresses = new Set<string>();
+let lastProbedAddress = '';
+
+const executeProbe = (body: CommandBody): unknown => {
+  if (body.kind === 'CountDatagrams')
+    return { count: datagramCounts.get(body.address) ?? 0, atMs: performance.now() };
+  if (body.kind !== 'SendDatagrams') return undefined;
+  const { address, count } = body;
+  lastProbedAddress = address;
+  if (!blockedAddresses.has(address)) datagramCounts.set(address, (datagramCounts.get(address) ?? 0) + count);
+  return { error: null };
+};
+
+const fleet = hosts.map((host) => prepareAgent(url, deserializeFleetHost(host), executeProbe));
 const connections: AgentConnection[] = [];
 
 /** The longest first delay of a real agent. */
@@ -98,6 +114,8 @@ listenAndPrintPort(
     const runCommand = async (): Promise<unknown> => {
       if (request.url === '/usage-reports')
         return connections.reduce((sum, connection) => sum + connection.countAcceptedUsage(), 0);
+      if (request.url === '/block')
+        return lastProbedAddress && blockedAddresses.add(lastProbedAddress) && lastProbedAddress;
       return request.url === '/dial' ? connectAll() : disconnectAll();
     };
     runCommand().then(

@@ -3,6 +3,7 @@
 // machine.
 import { randomBytes, sign } from 'node:crypto';
 import { connect } from 'node:net';
+import type { CommandBody } from '../../protocol/commands.ts';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 import type { Usage } from '../../protocol/usage.ts';
 import type { FleetConnection, FleetHost } from '../../test/support/fleet.ts';
@@ -20,13 +21,17 @@ const createRequestFrame = (id: number, name: string, input: object = {}): Buffe
   encodeTextFrame({ id, ask: name, input });
 
 const pingFrame = encodeFrame(opcodes.ping, Buffer.alloc(0));
-const [attachId, reportId, listenId, witnessId, usageId] = [1, 2, 3, 4, 5];
+const [attachId, reportId, listenId, witnessId, usageId, completeId] = [1, 2, 3, 4, 5, 6];
 const listenFrame = createRequestFrame(listenId, 'listen');
 
-/** Builds everything that does not depend on the server's messages before any agent connects. */
+/**
+ * Builds everything that does not depend on the server's messages before any agent connects.
+ * @param execute returns the result of a command, or undefined to leave the command unanswered.
+ */
 export const prepareAgent = (
   url: string,
   { host, engineId, privateKey, report }: FleetHost,
+  execute: (body: CommandBody) => unknown = () => undefined,
 ): ((head: object | null) => AgentConnection) => {
   const { hostname, port, pathname } = new URL(url);
   const upgrade = Buffer.from(
@@ -46,10 +51,16 @@ export const prepareAgent = (
     const ready = new Promise<void>((resolve, reject) => {
       const fail = (reason: unknown): void => reject(new Error(String(reason)));
       const onMessage = (text: string): void => {
-        const { welcome, id, failure, head: headMessage } = JSON.parse(text);
+        const { welcome, id, failure, command, head: headMessage } = JSON.parse(text);
         if (failure) fail(failure.code);
         else if (id === usageId) acceptedUsage += 1;
-        else if (welcome) {
+        else if (command) {
+          const result = execute(command.body);
+          if (result !== undefined)
+            socket.write(
+              createRequestFrame(completeId, 'complete', { command: command.id, outcome: 'DONE', result }),
+            );
+        } else if (welcome) {
           const opening = { host, nonce, serverNonce: welcome.nonce, channel: 'none' };
           const proof = formatAgentProof(opening, { bootId, engineId });
           const signature = sign(null, Buffer.from(proof), privateKey).toString('base64url');

@@ -1,4 +1,4 @@
-// Breaks the overlay network of a running swarm. The workers' agents run under the shipped systemd unit.
+// Breaks the overlay network of a running swarm whose probes are off, so that only preflights test it. The workers' agents run under the shipped systemd unit.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -87,7 +87,12 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
 
   beforeAll(async () => {
     const version = engines.kind === 'real' ? engines.version : '20.10';
-    system = await startSystem({ engines: { kind: 'real', version }, hosts: 1, processes: 'server' });
+    system = await startSystem({
+      engines: { kind: 'real', version },
+      hosts: 1,
+      processes: 'server',
+      env: { SKEP_NETWORK_PROBES: 'off' },
+    });
     for (let count = 0; count < 2; count++)
       await system.enrol(await system.machines.addHost(), startUnitAgent);
     [m1, w1, w2] = [0, 1, 2].map((index) => at(system.members, index).host) as [LabHost, LabHost, LabHost];
@@ -115,7 +120,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
       `BLOCKS PORT_BLOCKED: 4789/udp of host ${w2.hostname} (${w2.address}) is FILTERED from ${w1.hostname} (${w1.address}):`,
     );
     const problem = await problems.waitFor('DATA_PATH_BLOCKED');
-    expect(problem.cause).toBe(`the last check found 4789/udp blocked from ${w1.hostname} to ${w2.hostname}`);
+    expect(problem.cause).toBe(`4789/udp is blocked from ${w1.hostname} to ${w2.hostname}`);
 
     await system.server.kill9();
     await system.server.start();
@@ -138,6 +143,16 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
       .filter(({ id }) => id === problem.id)
       .map(({ change }) => change);
     expect(changes).toEqual(['ADDED', 'REMOVED']);
+  });
+
+  it('a filter that drops only VXLAN packets is found', async () => {
+    await runOnHost(w2, 'iptables -A INPUT -p udp --dport 4789 -m u32 --u32 "0>>22&0x3C@8>>24=8" -j DROP');
+    onTestFinished(async () => void (await runOnHost(w2, 'iptables -F INPUT')));
+    expect(await pingFromTask(w1, w2, 56)).toBe(false);
+    expect((await preflight(w2.hostname)).results[`${w1.hostname} ${w2.hostname}`]).toBe('FILTERED');
+    await runOnHost(w2, 'iptables -F INPUT');
+    expect((await preflight(w2.hostname)).code).toBe(0);
+    await problems.waitForNone();
   });
 
   it('an inconclusive check prints a manual test that works', async () => {
@@ -217,7 +232,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
       findings: [{ code: 'PATH_MTU_LOW', severity: 'BLOCKS' }],
     });
     const { cause, nextStep } = await problems.waitFor('PATH_MTU_LOW');
-    expect(cause).toContain('they send packets of 1500 bytes, but the last check found an MTU of 1400');
+    expect(cause).toContain('they send packets of 1500 bytes, but the MTU is 1400');
     expect(cause).toContain(`from ${m1.hostname}, ${w1.hostname} to ${w2.hostname}`);
     expect(cause).toContain(`from ${w2.hostname} to ${m1.hostname}, ${w1.hostname}`);
 
