@@ -267,6 +267,8 @@ export type Engine = {
   managerPortRule: 'DROP' | 'REJECT' | undefined;
   /** An injected fault: how long the managers delay the demotions of this node. */
   demotionDelayMs: number;
+  /** An injected fault: the error with which the engine rejects every new task. */
+  taskError: string | undefined;
   /** The error of the last attempt to start as a manager. The engine keeps retrying. */
   startError: string;
   readonly feed: EventFeed;

@@ -141,7 +141,8 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
     if (!isStillDesired(waitingState)) return;
     // The image is pulled before the delay is over.
     const error = canPull(image, service?.registryAuth ?? '')
-      ? world.rejections.get(getString(service?.spec ?? {}, 'Name'))?.shift()
+      ? (findNodeEngine(world, cluster, node.id)?.taskError ??
+        world.rejections.get(getString(service?.spec ?? {}, 'Name'))?.shift())
       : `No such image: ${image}`;
     if (error) setTaskState(world, cluster, task, 'rejected', 'preparing', error);
   };

@@ -44,6 +44,8 @@ export type SimulatedEngine = LabHost & {
    * risk.
    */
   delayDemotions(ms: number): void;
+  /** Rejects every new task with this error, until it is called without one. */
+  rejectTasks(error?: string): void;
   /** Expires the node's certificate, so that its swarm component stops and it cannot reach other nodes. */
   expireCertificate(): void;
   /** Stops the engine's swarm component with this error, as `expireCertificate` does. */
@@ -149,6 +151,7 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   onlyRaftAddress: undefined,
   managerPortRule: undefined,
   demotionDelayMs: 0,
+  taskError: undefined,
   startError: '',
   daemonSetting: undefined,
   feed: createEventFeed(),
@@ -274,6 +277,9 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     },
     blockManagerPort: (rule) => {
       engine.managerPortRule = rule;
+    },
+    rejectTasks: (error) => {
+      engine.taskError = error;
     },
     delayDemotions: (ms) => {
       engine.demotionDelayMs = ms;

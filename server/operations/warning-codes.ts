@@ -39,6 +39,7 @@ export const warningCodes = {
   DATA_STAYS: 'Data stays on a host that leaves the cluster.',
   DEADLINE_TOO_SHORT: 'The deadline ends before a new task has stayed up for its monitor period.',
   DEPLOY_KEY_NEEDED: 'The repository can be fetched once you add its deploy key on the git server.',
+  DESTINATION_IMPAIRED: 'Tasks may move to a node that rejects tasks or whose disk is full.',
   ENGINE_FAULT: 'The version of the engine has a known fault.',
   ENGINE_NOT_SEEN: 'The agent last reported another engine, so the host may return to quarantine.',
   ENGINE_NOT_TOLD: 'The engine of the node cannot be reached, and may still run containers.',

@@ -7,6 +7,7 @@ import type { RepositoryService } from '../deploy/git/repository/repositories.ts
 import type { FeatureDeps, Stop } from '../deps.ts';
 import { diagnoseDisk } from '../inspect/usage/diagnose-disk.ts';
 import type { Declarations } from '../machines/fleet/declarations.ts';
+import { watchNodeFaults } from './node-faults/watch.ts';
 import { createSendToChannel } from './notifications/send.ts';
 import type { NotificationSettings } from './notifications/watch.ts';
 import { startNotifier } from './notifications/watch.ts';
@@ -65,6 +66,7 @@ export const openMonitoring = async (deps: MonitoringDeps, sources: ProblemSourc
     },
     start: async (operations: Operations): Promise<Stop> => {
       problems.start(operations.listOpen);
+      const stopNodeFaults = watchNodeFaults({ ...deps, usage: sources.usage });
       await watchAlarms({ hosts, clusters, declarations, problems, outages });
       const notifier = await startNotifier({
         ...deps,
@@ -73,7 +75,8 @@ export const openMonitoring = async (deps: MonitoringDeps, sources: ProblemSourc
         repositories,
         settings: config,
       });
-      return () => Promise.all([problems.stop(), standby.stop(), notifier.stop(), stopAlarms()]);
+      return () =>
+        Promise.all([problems.stop(), standby.stop(), notifier.stop(), stopAlarms(), stopNodeFaults()]);
     },
   };
 };

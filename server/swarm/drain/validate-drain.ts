@@ -6,6 +6,7 @@ import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { isGlobal } from '../nodes/impact/state.ts';
 import { previewRoll } from '../nodes/preview.ts';
 import { isJob } from '../services/rollout/rollout-status.ts';
 import { isActiveJobTask } from '../tasks/tasks.ts';
@@ -57,6 +58,26 @@ const warnAboutHealthChecks = (
   return [{ code: 'NO_HEALTH_CHECK', message, target: null, title, subjects }];
 };
 
+/** The impact counts on every active node, as Swarm's scheduler does. */
+const warnAboutFaultyNodes = (
+  { clusters }: GracefulDeps,
+  { clusterId, batches }: MovesRequest,
+): Warning[] => {
+  const drainedIds = new Set(batches.length === 1 ? batches.flat().map(({ id }) => id) : []);
+  const faulty = [...(clusters.find(clusterId)?.nodes.values() ?? [])].filter(
+    ({ id, availability, status, faults }) =>
+      (faults?.tasks || faults?.disk) &&
+      availability === 'ACTIVE' &&
+      status.state === 'READY' &&
+      !drainedIds.has(id),
+  );
+  if (faulty.length === 0) return [];
+  const names = formatNames(faulty.map(({ hostname }) => hostname).sort(), 3);
+  const title = `tasks may move to ${names}, where they cannot start`;
+  const message = `${title}. This prediction counts on all active nodes. See the cause with: skep problems`;
+  return [{ code: 'DESTINATION_IMPAIRED', message, target: null, title }];
+};
+
 export const validateDrain = async (
   deps: GracefulDeps,
   request: MovesRequest,
@@ -90,6 +111,9 @@ export const validateDrain = async (
         ...(moves?.warnings ?? []),
         ...warnAboutHealthChecks(deps, clusterId, moves?.moved ?? []),
         ...(await warnAboutJobs(deps, request)),
+        ...(effect.analysis?.services.some((service) => !isGlobal(service))
+          ? warnAboutFaultyNodes(deps, request)
+          : []),
       ],
     },
     guards: moves?.guards ?? [],

@@ -12,6 +12,21 @@ export type RegistryImage = ResultOf<'ReadImage'>;
 
 const missingImagePattern = /manifest unknown|name unknown|manifest for .* not found/i;
 
+const deniedPattern = /unauthorized|denied|authentication required|no basic auth|forbidden/i;
+const noHttpsPattern = /HTTP response to HTTPS client/i;
+const untrustedPattern = /x509|certificate/i;
+const unreachablePattern =
+  /no such host|dial tcp|timeout|connection re|no route|deadline|EOF|did not answer/i;
+
+/** UNREACHABLE means that the engine got no response that it accepts. */
+export const classifyRegistryError = (message: string): 'UNREACHABLE' | 'DENIED' | 'OTHER' => {
+  if (missingImagePattern.test(message)) return 'OTHER';
+  // A firewall on the host can fail the connection itself with "permission denied".
+  if (deniedPattern.test(message) && !message.includes('dial tcp')) return 'DENIED';
+  const patterns = [noHttpsPattern, untrustedPattern, unreachablePattern];
+  return patterns.some((pattern) => pattern.test(message)) ? 'UNREACHABLE' : 'OTHER';
+};
+
 type FormatCause = (registry: string, hasLogin: boolean) => string;
 /** The patterns match errors of engines 20.10 to 28.5 and of registries. The first match wins. */
 const causes: readonly (readonly [RegExp, FormatCause])[] = [
@@ -21,25 +36,22 @@ const causes: readonly (readonly [RegExp, FormatCause])[] = [
   ],
   [missingImagePattern, (registry) => `${registry} has no such image. Check its name and tag`],
   [
-    /unauthorized|denied|authentication required|no basic auth|forbidden/i,
+    deniedPattern,
     (registry, hasLogin) =>
       hasLogin
         ? `${registry} refused the login, or it may not read this image. Check the user name and password`
         : `${registry} has no such image, or requires a login. Save one: ${sh`skep registry add ${registry}`}; or send yours: --with-registry-auth`,
   ],
   [
-    /HTTP response to HTTPS client/i,
+    noHttpsPattern,
     (registry) => `${registry} has no HTTPS. Add it to insecure-registries in daemon.json on each node`,
   ],
   [
-    /x509|certificate/i,
+    untrustedPattern,
     (registry) =>
       `the engine does not trust the certificate of ${registry}. Add its CA on each node: /etc/docker/certs.d/${registry}/ca.crt`,
   ],
-  [
-    /no such host|dial tcp|timeout|connection re|no route|deadline|EOF|did not answer/i,
-    (registry) => `the managers cannot reach ${registry}. Check its name and the network`,
-  ],
+  [unreachablePattern, (registry) => `the managers cannot reach ${registry}. Check its name and the network`],
 ];
 
 /** Explains a registry error and suggests the next step. */

@@ -11,6 +11,7 @@ import type { UpdateFlags, UpdateInput } from '../../platform/steps/services.ts'
 import { skep } from '../../platform/steps/skep.ts';
 import { allocationGraceMs, explainAllocationWait, type ServiceEndpoints } from './allocation-wait.ts';
 import { adviseOnMissingFolder, type FolderUse } from './missing-folder.ts';
+import { findNodeError } from './node-errors.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
@@ -218,16 +219,6 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     ],
   ],
   [
-    endsWithPattern('error creating vxlan interface: file exists'),
-    (_, { node }) => [
-      `a leftover VXLAN interface on ${node} blocks one of its networks`,
-      nextStep(
-        `Restart the engine on ${node}, which stops the tasks there. If the error stays, reboot the machine`,
-        'systemctl restart docker',
-      ),
-    ],
-  ],
-  [
     endsWithPattern('failed to mount local volume: (.+?)'),
     ([reason], context) => [
       `a volume could not be mounted on ${context.node}`,
@@ -277,6 +268,8 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     ],
   ],
 ];
+
+export const isKnownTaskError = (error: string): boolean => rules.some(([pattern]) => pattern.test(error));
 
 /** Explains why a task that has not ended is not running. */
 const explainWaitingTask = (
@@ -349,6 +342,8 @@ export const getTaskCause = (task: Task, context: TaskContext): Cause | null => 
   if (!error) return null;
   const ruleContext = { ...context, nodeId: task.nodeId };
   if (task.endedByOomKill) return toCause(describeOutOfMemory([], ruleContext));
+  const nodeCause = findNodeError(error)?.explain(context.node);
+  if (nodeCause) return toCause([nodeCause.summary, nodeCause.next]);
   for (const [pattern, describe] of rules) {
     const match = pattern.exec(error);
     if (match) return toCause(describe(match.slice(1), ruleContext));

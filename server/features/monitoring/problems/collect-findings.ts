@@ -59,6 +59,7 @@ import { detectNodeProblems } from './detect-nodes.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
 import { detectPinProblems, linkToPinProblems } from './detect-pins.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
+import { detectRejections, linkToNodeFault } from './detect-rejections.ts';
 import { addReplacementFindings, isReplacementUnknown } from './detect-replacements.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
@@ -199,6 +200,7 @@ export const createFindingCollector = (
       await mapInSlices([...cluster.nodes.values()], (node) =>
         findings.push(
           ...detectCopiedNode(cluster, node, hosts, connectionGraceMs),
+          ...detectRejections(sources, cluster, node),
           ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (explanation, isCutOff) => {
             const withPause = addPauseForPinnedTasks(state, cluster.id, node, explanation, isCutOff);
             return isCutOff ? addCutOffWriters(sources, cluster.id, node, withPause) : withPause;
@@ -238,13 +240,12 @@ export const createFindingCollector = (
         ...detectNodeCertificates(cluster, now),
       );
       const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
-      findings.push(
-        ...(await detectServiceProblems(
-          state.services(cluster.id),
-          (id) => state.tasks(cluster.id, id),
-          context,
-        )),
+      const serviceFindings = await detectServiceProblems(
+        state.services(cluster.id),
+        (id) => state.tasks(cluster.id, id),
+        context,
       );
+      findings.push(...serviceFindings.map((finding) => linkToNodeFault(sources, cluster, finding)));
     }
     const allHosts = hosts.list();
     await mapInSlices(allHosts, (host) => {

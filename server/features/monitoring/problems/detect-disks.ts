@@ -135,10 +135,10 @@ export const createDiskDetector = ({
       const { name } = host;
       const [usedBytes, totalBytes] = [usage.diskUsedBytes ?? 0, usage.diskTotalBytes ?? 0];
       const ratio = getRatio(usedBytes, totalBytes);
-      if (ratio < nearlyFullRatio) {
+      const inodeRatio = getRatio(usage.inodesUsed, usage.inodesTotal);
+      if (ratio < nearlyFullRatio || (inodeRatio >= fullRatio && inodeRatio > ratio)) {
         // A disk that hovers around the threshold must not be measured at each crossing.
         if (ratio < nearlyFullRatio - changeRatio) measurements.delete(host.id);
-        const inodeRatio = getRatio(usage.inodesUsed, usage.inodesTotal);
         if (inodeRatio < nearlyFullRatio) return [];
         const next = nextStep(
           `As root on ${name}, find the folders with the most files`,

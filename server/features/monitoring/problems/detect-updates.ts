@@ -5,6 +5,7 @@ import { listSlotRuns } from '../../../swarm/services/kinds/run-status.ts';
 import { getServiceKind } from '../../../swarm/services/kinds/service-kind.ts';
 import { getUpdateState, hasFailed, isPaused } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
+import { findNodeError } from '../../../swarm/tasks/node-errors.ts';
 import { wasRejectedForAddress } from '../../../swarm/tasks/task-cause.ts';
 import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../../swarm/tasks/tasks.ts';
 import type { DetectedProblem } from './problem.ts';
@@ -57,6 +58,16 @@ const detectPausedUpdate = async (
       next: cause.next,
       since: new Date(failed.stateAt),
       graceMs: getFailureGraceMs(tasks.filter((task) => hasFailed(task) && isFromThisUpdate(task))),
+    };
+  if (cause && change === 'update' && kind === 'server' && findNodeError(failed.error?.trim() ?? ''))
+    return {
+      ...finding,
+      cause: cause.text,
+      next: mutationStep(
+        'Repair or pause the node, then continue',
+        skep.forceUpdate(name),
+        context.clusterId,
+      ),
     };
   if (cause || !failed)
     return {

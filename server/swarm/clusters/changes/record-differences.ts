@@ -32,7 +32,7 @@ const auditActions = { ADDED: 'nodeAdded', UPDATED: 'nodeChanged', REMOVED: 'nod
  * the cluster.
  */
 export const toNodeScalars = (node: ObservedNode): unknown => {
-  const { tlsInfo: _, unexplained: __, hostId: ___, ...scalars } = node;
+  const { tlsInfo: _, unexplained: __, hostId: ___, faults: ____, ...scalars } = node;
   return scalars;
 };
 

@@ -8,7 +8,19 @@ export type DiskFault = Fault<'DISK_FULL'>;
 
 export type NetworkFault = Fault<'DATA_PATH_BLOCKED' | 'GOSSIP_BROKEN' | 'PATH_MTU_LOW'>;
 
-export type TaskFault = Fault<'TASKS_REJECTED'>;
+/** A task that a node has rejected. `createdAt` is by the managers' clock. */
+export type RejectedTask = { serviceId: string; image: string | null; error: string; createdAt: string };
+
+/** The error with which a node's engine fails to look up an image that another node finds. */
+export type RegistryFault = { image: string; error: string };
+
+export type TaskFault = Fault<'TASKS_REJECTED'> & {
+  /** One task of each service. Docker prunes the tasks themselves. */
+  tasks: readonly RejectedTask[];
+  registry: RegistryFault | null;
+  /** The run of the engine that rejected them. It is null for a node without an agent. */
+  engineRun: { bootId: string; marker?: string | undefined } | null;
+};
 
 export type NodeFaults = { disk?: DiskFault; network?: NetworkFault; tasks?: TaskFault };
 

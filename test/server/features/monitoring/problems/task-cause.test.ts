@@ -36,8 +36,13 @@ it.each([
   ],
   [
     'network sandbox join failed: subnet sandbox join failed for "10.0.3.0/24": error creating vxlan interface: file exists',
-    'a leftover VXLAN interface on w-1 blocks one of its networks',
-    'systemctl restart docker',
+    'a leftover VXLAN interface on w-1 blocks an overlay network',
+    "ip -o link show | grep -Eo 'vx-[0-9a-f]{6}-[0-9a-z]+' | xargs -r -n 1 ip link delete",
+  ],
+  [
+    `mkdir /var/lib/docker/containers/${'ab'.repeat(32)}: read-only file system`,
+    'Docker’s folder /var/lib/docker/containers on w-1 is read-only',
+    'mount -o remount,rw "$(findmnt -fno TARGET -T /var/lib/docker/containers)"',
   ],
   ['mkdir /var/lib/docker/x: no space left on device', 'the disk of w-1 is full', 'skep host prune w-1'],
   [

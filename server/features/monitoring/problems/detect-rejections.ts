@@ -1,0 +1,66 @@
+// Reports the nodes that reject tasks, and lists the problems of services under the fault of a node that causes them.
+import type { Hosts } from '../../../hosts/registry.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { mutationStep } from '../../../platform/next-step.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
+import { getNodeRemedy } from '../../../swarm/clusters/health/node-remedies.ts';
+import { hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
+import type { SwarmState } from '../../../swarm/services/state.ts';
+import type { Task } from '../../../swarm/tasks/tasks.ts';
+import { isRejection } from '../node-faults/rejections.ts';
+import { type DetectedProblem, getTopicProblemId } from './problem.ts';
+
+type Deps = { hosts: Pick<Hosts, 'findByMember' | 'list'>; state: Pick<SwarmState, 'service' | 'tasks'> };
+
+export const detectRejections = (
+  { hosts, state }: Deps,
+  cluster: Cluster,
+  node: ObservedNode,
+): DetectedProblem[] => {
+  const { id, hostname, availability, faults } = node;
+  if (!faults?.tasks) return [];
+  const { reason, next } = getNodeRemedy(cluster, node, hosts, 'TASKS_REJECTED');
+  const names = faults.tasks.tasks.flatMap(
+    ({ serviceId }) => state.service(cluster.id, serviceId)?.name ?? [],
+  );
+  const isActive = availability === 'ACTIVE';
+  const pause = skep.setAvailability('PAUSE', [id]);
+  return [
+    {
+      kind: 'TASKS_REJECTED',
+      severity: isActive ? 'ERROR' : 'WARNING',
+      clusterId: cluster.id,
+      subject: { kind: 'NODE', id, name: hostname },
+      what: `${hostname} rejects tasks${names.length > 0 ? ` of ${formatNames(names.sort(), 3)}` : ''}`,
+      since: new Date(faults.tasks.since),
+      cause: reason,
+      next,
+      ...(isActive && {
+        alternative: mutationStep(`Until it is repaired, keep new tasks off ${hostname}`, pause, cluster.id),
+      }),
+      coveredBy: node.status.state === 'DOWN' ? getTopicProblemId('node', id) : null,
+      graceMs: 0,
+    },
+  ];
+};
+
+const findCauseId = ({ hosts }: Deps, { nodes }: Cluster, task: Task): string | null => {
+  const node = nodes.get(task.nodeId ?? '');
+  if (!node?.faults) return null;
+  const host = node.faults.disk && hosts.findByMember(node.id);
+  if (host && /no space left on device/i.test(task.error ?? ''))
+    return getTopicProblemId('DISK_FULL', host.id);
+  const isListed = node.faults.tasks?.tasks.some(({ serviceId }) => serviceId === task.serviceId);
+  return isListed && isRejection(task) ? getTopicProblemId('TASKS_REJECTED', node.id) : null;
+};
+
+/** A service that has last failed in another way has a problem of its own. */
+export const linkToNodeFault = (deps: Deps, cluster: Cluster, finding: DetectedProblem): DetectedProblem => {
+  const [lastFailed] = deps.state
+    .tasks(cluster.id, finding.subject.id)
+    .filter(hasFailed)
+    .sort((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt));
+  const causedBy = lastFailed && !finding.unavailableNodeIds && findCauseId(deps, cluster, lastFailed);
+  return causedBy ? { causedBy, ...finding } : finding;
+};
