@@ -85,7 +85,7 @@ describe.runIf(engines.kind === 'real')(
     });
 
     it.runIf(getRegistrySkipReason() === null)('cannot reach the registry', async () => {
-      const registry = await startRegistry(5_061);
+      const registry = await startRegistry(5_058);
       onTestFinished(registry.stop);
       registry.serveOn(lab.manager.host);
       await registry.push('team/app', '1', 'one');
@@ -101,7 +101,7 @@ describe.runIf(engines.kind === 'real')(
         detach: true,
       });
       const { cause } = await waitForFault();
-      expect(cause).toMatch(/^it cannot reach the registry 127.0.0.1:5061, .*connection refused$/);
+      expect(cause).toMatch(/^it cannot reach the registry 127.0.0.1:5058, .*connection refused$/);
       registry.serveOn(lab.worker.host);
       await lab.waitForRecovery();
     });

@@ -76,7 +76,7 @@ it('a node that rejects two services has one problem and one event, also over a 
   await lab.waitForHealth('TASKS_REJECTED');
   await until(async () => {
     const { problems } = await lab.system.graphql(
-      '{ problems { severity subject { kind } what cause causedById symptomCount alternativeStep { command } } }',
+      '{ problems { severity subject { kind } what cause causedById symptoms { what } alternativeStep { command } } }',
     );
     expect(
       problems.filter(
@@ -87,7 +87,7 @@ it('a node that rejects two services has one problem and one event, also over a 
       {
         what: `${hostname} rejects tasks of api, web`,
         cause: `its engine reports: ${unknownError}`,
-        symptomCount: 2,
+        symptoms: [{ what: 'api has 1 of 2 tasks' }, { what: 'web has 1 of 2 tasks' }],
         alternativeStep: { command: `skep node update --availability pause ${lab.nodeId}` },
       },
     ]);
