@@ -22,7 +22,7 @@ const featureGroups = {
     'ephemeral',
   ],
   'disaster-recovery': ['what-if', 'recovery', 'rebuild'],
-  monitoring: ['problems', 'webhooks', 'notifications', 'metrics', 'tracing'],
+  monitoring: ['node-faults', 'problems', 'webhooks', 'notifications', 'metrics', 'tracing'],
 };
 
 /** The folders of server/ in a line: each imports only from those before it. */

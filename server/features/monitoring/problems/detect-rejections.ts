@@ -4,14 +4,14 @@ import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
-import { getNodeRemedy } from '../../../swarm/clusters/health/node-remedies.ts';
 import { hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
+import { explainRejections } from '../../../swarm/tasks/explain-rejections.ts';
 import type { Task } from '../../../swarm/tasks/tasks.ts';
 import { isRejection } from '../node-faults/rejections.ts';
 import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
-type Deps = { hosts: Pick<Hosts, 'findByMember' | 'list'>; state: Pick<SwarmState, 'service' | 'tasks'> };
+type Deps = { hosts: Pick<Hosts, 'findByMember'>; state: Pick<SwarmState, 'service' | 'tasks'> };
 
 export const detectRejections = (
   { hosts, state }: Deps,
@@ -20,7 +20,7 @@ export const detectRejections = (
 ): DetectedProblem[] => {
   const { id, hostname, availability, faults } = node;
   if (!faults?.tasks) return [];
-  const { reason, next } = getNodeRemedy(cluster, node, hosts, 'TASKS_REJECTED');
+  const { reason, next } = explainRejections(faults.tasks, hosts.findByMember(id)?.name ?? hostname);
   const names = faults.tasks.tasks.flatMap(
     ({ serviceId }) => state.service(cluster.id, serviceId)?.name ?? [],
   );

@@ -13,7 +13,6 @@ import { type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts'
 import { findAddressChange } from './host-faults.ts';
 import { listUnlockSteps } from './locked-managers.ts';
 import { type HealthCause, healthCauses } from './node-health.ts';
-import { explainRejections } from './rejection-remedy.ts';
 import { getSwarmErrorRemedy, readEngineLogStep } from './swarm-errors.ts';
 
 /** `reason` is a clause about the node. `alternative` gives the node up. */
@@ -122,9 +121,7 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
     case 'PATH_MTU_LOW':
       return { next: testPortsStep(member) };
     case 'TASKS_REJECTED':
-      return node.faults?.tasks
-        ? explainRejections(node.faults.tasks, name)
-        : { next: viewStep(`See why the tasks of ${name} fail`, skep.listNodeTasks(node.id)) };
+      return { next: viewStep(`See why the tasks of ${name} fail`, skep.listNodeTasks(node.id)) };
     case 'DISK_FULL':
       return { next: viewStep(`See what uses the disk of ${name}`, skep.showDiskUsage(name)) };
     case 'FORMER_MANAGER':

@@ -1,10 +1,10 @@
 // Says why a node rejects tasks, and what ends that. All functions are pure.
-import { sh } from '../../../../shared/shell-quote.ts';
-import { getImageRegistry } from '../../../../stack-file/registry.ts';
-import { type NextStep, nextStep } from '../../../platform/next-step.ts';
-import { findNodeError } from '../../tasks/node-errors.ts';
-import type { TaskFault } from './node-faults.ts';
-import { readEngineLogStep } from './swarm-errors.ts';
+import { sh } from '../../../shared/shell-quote.ts';
+import { getImageRegistry } from '../../../stack-file/registry.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
+import type { TaskFault } from '../clusters/health/node-faults.ts';
+import { readEngineLogStep } from '../clusters/health/swarm-errors.ts';
+import { findNodeError } from './node-errors.ts';
 
 export const explainRejections = (
   { tasks, registry }: TaskFault,
