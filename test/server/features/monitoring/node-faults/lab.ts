@@ -10,7 +10,7 @@ import { connect, subscribe } from '../../../../support/ws-subscriber.ts';
 export type FaultLab = Awaited<ReturnType<typeof startFaultLab>>;
 type Health = { state: string; cause: string | null };
 
-export const formatHealth = ({ state, cause }: Health): string => cause ?? state;
+const formatHealth = ({ state, cause }: Health): string => cause ?? state;
 
 export const startFaultLab = async (options: Omit<Parameters<typeof startSystem>[0], 'hosts'>) => {
   const system = await startSystem({ ...options, hosts: 2 });
