@@ -53,12 +53,16 @@ export const createRejectionTracker = (
     suspects.set(id, { rejections, registry, engineRun, retestAtMs: 0 });
   }
 
+  const createSuspect = (nodeId: string): Suspect => {
+    const run = hosts.findByMember(nodeId)?.engineRun;
+    const engineRun = run ? { bootId: run.bootId, marker: run.marker } : null;
+    return { rejections: new Map(), registry: null, engineRun, retestAtMs: 0 };
+  };
+
   const getSuspect = (nodeId: string): Suspect => {
     const known = suspects.get(nodeId);
     if (known) return known;
-    const run = hosts.findByMember(nodeId)?.engineRun;
-    const engineRun = run ? { bootId: run.bootId, marker: run.marker } : null;
-    const suspect = { rejections: new Map(), registry: null, engineRun, retestAtMs: 0 };
+    const suspect = createSuspect(nodeId);
     suspects.set(nodeId, suspect);
     return suspect;
   };
@@ -173,10 +177,10 @@ export const createRejectionTracker = (
       for (const [id, suspect] of suspects) {
         const node = cluster.nodes.get(id);
         const isReset = !node || node.availability === 'DRAIN' || hasRestarted(node, suspect);
-        if (isReset) suspect.rejections.clear();
+        if (isReset) suspects.set(id, createSuspect(id));
         faults.set(id, isReset ? null : findFault(node, suspect));
         // A suspect stays until the end of its fault is stored, so that a failed write is repeated.
-        if (suspect.rejections.size > 0) startRegistryTest(cluster, id, suspect);
+        if (!isReset && suspect.rejections.size > 0) startRegistryTest(cluster, id, suspect);
         else if (!node?.faults?.tasks) suspects.delete(id);
       }
       return faults;
