@@ -127,6 +127,11 @@ export type Context = Deps &
      * @returns false if the connection is busy.
      */
     sendCursor?: (cursor: string) => boolean;
+    /**
+     * Closes the WebSocket so that its client subscribes again. Released clients give a subscription up after an
+     * error, even a retryable one.
+     */
+    requestReconnect?: (reason: string) => void;
     /** Receives the id of each cluster that a subscription selects by its name or by default. */
     onClusterResolved?: (id: string) => void;
   };

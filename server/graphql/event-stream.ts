@@ -28,6 +28,7 @@ export const createChangeStream = <Scalars>(
     after,
     matches,
     isVisibleWithStacks,
+    requiresWrites = false,
   }: {
     topic: Topic;
     permission: Permission;
@@ -35,6 +36,8 @@ export const createChangeStream = <Scalars>(
     matches: (scalars: Scalars, event: StoredEvent) => boolean;
     /** Decides for a caller that sees only some stacks of the cluster. By default, the event's stack does. */
     isVisibleWithStacks?: ((event: StoredEvent) => boolean) | undefined;
+    /** Ends the stream while the server cannot write, because queries then show a change that has no event. */
+    requiresWrites?: boolean | undefined;
   },
 ): AsyncIterableIterator<EventOrFailure> => {
   const { events, principals, requester, counts, sendNow, sendCursor } = context;
@@ -71,6 +74,13 @@ export const createChangeStream = <Scalars>(
   let finalFailure: Failure | null = null;
   let state: 'new' | 'open' | 'closed' = 'new';
   let removeAccessListener = (): void => undefined;
+  let removeUnrecordedListener = (): void => undefined;
+  const interrupt = (): void => {
+    const message = 'the server cannot write to its database, so it sends no events';
+    context.requestReconnect?.(message);
+    finalFailure = new Failure('DATABASE_UNAVAILABLE', message, 'subscribe again with your last cursor');
+    follower.stop();
+  };
   const open = (): void => {
     state = 'open';
     counts.subscribed(topic);
@@ -78,11 +88,15 @@ export const createChangeStream = <Scalars>(
       finalFailure = createAccessEndFailure(context, reason);
       follower.stop();
     });
+    if (!requiresWrites) return;
+    removeUnrecordedListener = context.clusters.onUnrecorded(interrupt);
+    if (context.clusters.getUnrecordedSince()) interrupt();
   };
   const close = (): void => {
     if (state === 'open') counts.unsubscribed(topic);
     state = 'closed';
     removeAccessListener();
+    removeUnrecordedListener();
     follower.stop();
   };
   const next = async (): Promise<IteratorResult<EventOrFailure, undefined>> => {

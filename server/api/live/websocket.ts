@@ -45,6 +45,9 @@ const keepAliveMs = 12_000;
 /** graphql-ws reconnects and subscribes again after this close code, and so does every release of Skep's client. */
 const subscribeAgain = 4205;
 
+/** graphql-ws resets its backoff with each accepted connection, so a client that is closed at once would spin. */
+const unrecordedAckDelayMs = 2_000;
+
 /** `reservation` and `requestId` are set once the message has turned out to be an authenticated request. */
 type MessageState = { bytes: number; reservation?: Reservation; requestId?: string };
 
@@ -128,6 +131,7 @@ export const createSocketEndpoint = ({
               : socket.close(CloseCode.Forbidden, 'Forbidden'),
           ),
         );
+        if (deps.clusters.getUnrecordedSince()) await deps.clock.delay(unrecordedAckDelayMs);
         return true;
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
@@ -174,6 +178,7 @@ export const createSocketEndpoint = ({
           contextValue: {
             ...deps,
             ...caller,
+            requestReconnect: (reason: string) => socket.close(tryAgainLater, reason),
             onClusterResolved: (id: string) =>
               followedClusters.set(socket, (followedClusters.get(socket) ?? new Set()).add(id)),
           },

@@ -47,6 +47,8 @@ export const createAgentConnection = (hostId: string, bootId: string, socket: Ag
     hostId,
     /** The host's boot id as reported by its agent. It changes when the machine reboots. */
     bootId,
+    /** What the agent reported last, even if that could not be stored. Null before its first report. */
+    isEngineResponding: null as boolean | null,
     /** Checks whether the agent responds now. */
     probe: socket.probe,
     /** Sends channel messages. Null if the agent is too old for channels. */

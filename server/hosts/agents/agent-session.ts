@@ -24,6 +24,7 @@ import { heartbeatSeconds } from '../../../protocol/timing.ts';
 import type { Usage } from '../../../protocol/usage.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { anonymousActor, type Denials } from '../../audit/denials.ts';
+import { DatabaseError } from '../../platform/database/database-error.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
@@ -57,6 +58,7 @@ import { getChannelBinding } from './tls-channel.ts';
  * This is longer than an agent with a hanging engine needs, and longer than the probe of an older connection.
  */
 const attachTimeoutMs = 30_000;
+const disconnectRetryMs = 1_000;
 const maxRecalled = 500;
 const maxHeads = 1_000;
 
@@ -162,14 +164,27 @@ export const createAgentSessionFactory = ({
       void agentConnections.get(host.id)?.send?.(JSON.stringify({ join }));
   });
 
+  /** Nothing else would store it later, so this repeats until the database takes it or the agent is back. */
+  const storeDisconnect = (
+    hostId: string,
+    lastSeenAt: Date,
+    hasTimedOut: boolean,
+    isRetry = false,
+  ): Promise<unknown> =>
+    hosts.change(hostId, { status: 'DISCONNECTED', lastSeenAt, hasTimedOut }).catch((error: unknown) => {
+      if (!isRetry) log.warn({ err: error, host: hostId }, 'a disconnect was not stored');
+      if (!(error instanceof DatabaseError) || error.code === 'CLOSED') return;
+      clock.after(disconnectRetryMs, () => {
+        if (hosts.find(hostId)?.status === 'CONNECTED' && !agentConnections.get(hostId))
+          void storeDisconnect(hostId, lastSeenAt, hasTimedOut, true);
+      });
+    });
+
   const handleDisconnect = async (connection: AgentConnection, hasTimedOut = false): Promise<void> => {
     if (!agentConnections.remove(connection)) return;
     const host = hosts.find(connection.hostId);
     logDisconnected({ host: connection.hostId, name: host?.name ?? connection.hostId });
-    if (host && !host.revokedAt)
-      await hosts
-        .change(host.id, { status: 'DISCONNECTED', lastSeenAt: clock.now(), hasTimedOut })
-        .catch((error: unknown) => log.warn({ err: error, host: host.id }, 'a disconnect was not stored'));
+    if (host && !host.revokedAt) await storeDisconnect(host.id, clock.now(), hasTimedOut);
   };
 
   return (socket, rawSocket, sourceAddress, onProven) => {
@@ -228,7 +243,9 @@ export const createAgentSessionFactory = ({
       await identityRule
         .admit(host.id, { ...claim, sourceAddress }, newConnection)
         .catch((error: unknown) => {
-          agentConnections.remove(newConnection);
+          // The connection that this one has replaced stores no disconnect.
+          if (agentConnections.remove(newConnection) && hosts.find(host.id)?.status === 'CONNECTED')
+            void storeDisconnect(host.id, clock.now(), false);
           throw error;
         });
       connection = newConnection;
@@ -279,8 +296,10 @@ export const createAgentSessionFactory = ({
           return join ? { join } : {};
         },
         report: async (input) => {
-          const { hostId } = requireAttached();
+          const attached = requireAttached();
+          const { hostId } = attached;
           assertReportSize(input);
+          attached.isEngineResponding = Boolean(input.swarm);
           await identityRule.checkReportedEngine(hostId, input);
           await recordReport(hostId, input);
           return {};

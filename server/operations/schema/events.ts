@@ -76,6 +76,7 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
     args,
     matches,
     isVisibleWithStacks,
+    requiresWrites,
     resolveNames,
     resolve = (item, context) => toChangeEvent<Scalars>(item, context),
   }: {
@@ -87,6 +88,8 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
     matches: (scalars: Scalars, args: InputShapeFromFields<Args>, event: StoredEvent) => boolean;
     /** See `createChangeStream`. */
     isVisibleWithStacks?: (event: StoredEvent, context: Context) => boolean;
+    /** See `createChangeStream`. */
+    requiresWrites?: boolean;
     /** Replaces names in the arguments by ids, once, when the subscription starts. */
     resolveNames?: (
       args: InputShapeFromFields<Args>,
@@ -110,6 +113,7 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
             topic,
             permission,
             after: start,
+            requiresWrites,
             matches: (scalars: Scalars, event) => matches(scalars, resolved, event),
             isVisibleWithStacks: isVisibleWithStacks && ((event) => isVisibleWithStacks(event, context)),
           });

@@ -20,6 +20,8 @@ export type Database = {
   readonly term: number | null;
   /** Returns why writes are blocked, such as an unresponsive PostgreSQL, or null if they are not. */
   problem(): StoreProblem | null;
+  /** Counts the transactions that the database has failed. An error that a write throws itself does not count. */
+  countFailures(): number;
   /** Whether another server waits to take over. It is absent if the database is not shared. */
   readonly hasStandby?: Store['hasStandby'];
   /**
@@ -106,6 +108,7 @@ export const createDatabaseFromStore = (
   return {
     term: store.term,
     problem: store.problem,
+    countFailures: queue.countFailures,
     hasStandby: store.hasStandby,
     read: reader.client,
     sql: createPreparedSql(reader.statements),

@@ -43,6 +43,7 @@ export const createWriteQueue = ({
 }) => {
   const queue: QueuedWrite[] = [];
   let draining = false;
+  let failureCount = 0;
   let idle: Promise<void> = Promise.resolve();
 
   const runNext = async (write: QueuedWrite): Promise<void> => {
@@ -57,6 +58,7 @@ export const createWriteQueue = ({
     try {
       await transaction.begin();
     } catch (error) {
+      failureCount += 1;
       // Reject only the first write. The lock may be gone by the time the next one has waited as long.
       queue.shift()?.reject(transaction.fault() ?? error);
       return;
@@ -87,6 +89,7 @@ export const createWriteQueue = ({
       }
       await transaction.commit();
     } catch (error) {
+      failureCount += 1;
       await transaction.rollback();
       for (const write of members) write.reject(transaction.fault() ?? error);
       return;
@@ -141,6 +144,7 @@ export const createWriteQueue = ({
         });
         if (!draining) idle = drain();
       }),
+    countFailures: (): number => failureCount,
     /** Resolves when no write is queued or running. */
     idle: (): Promise<void> => idle,
   };

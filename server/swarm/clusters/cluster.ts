@@ -120,6 +120,8 @@ export type Cluster = {
   /** The host whose agent responded last. */
   watchedThrough: string | null;
   readError: ReadError;
+  /** Set while the server cannot store what it observes (outages/expire-health.ts). It exists only in memory. */
+  unrecordedSince?: Date | null;
   /**
    * Ids of the nodes that were managers before recoverCluster. An id stays until its node is removed or is a
    * manager again.
@@ -193,8 +195,16 @@ export const isLockedOut = (cluster: Cluster): boolean => {
   return managers > 0 && managers - cluster.lockedManagers.length < needed;
 };
 
-export const getStaleSince = ({ readError, observedAt }: Cluster): Date | null =>
-  readError && (observedAt ?? readError.since);
+export const getStaleSince = ({ readError, observedAt, unrecordedSince = null }: Cluster): Date | null =>
+  readError ? (observedAt ?? readError.since) : unrecordedSince;
+
+export const isStale = (cluster: Cluster): boolean => getStaleSince(cluster) !== null;
+
+/** Returns the health to report, which differs from the stored one while the server cannot write. */
+export const getReportedHealth = ({ unrecordedSince }: Cluster, { health }: ObservedNode): NodeHealth =>
+  unrecordedSince && health.cause !== 'NOT_RECORDED'
+    ? { state: 'UNKNOWN', cause: 'NOT_RECORDED', since: unrecordedSince.toISOString() }
+    : health;
 
 export const getClusterState = (cluster: Cluster): ClusterState => {
   if (cluster.dissolvedAt) return 'DISSOLVED';
@@ -206,6 +216,12 @@ export const getClusterState = (cluster: Cluster): ClusterState => {
   if (cluster.readError) return 'UNREACHABLE';
   if (!cluster.adoptedAt) return 'DISCOVERED';
   return getClusterQuorum(cluster).tolerates > 0 ? 'HEALTHY' : 'AT_RISK';
+};
+
+/** Returns the state for queries and metrics. Advice and alarms use `getClusterState`, because no manager is at fault. */
+export const getReportedClusterState = (cluster: Cluster): ClusterState => {
+  const state = getClusterState(cluster);
+  return cluster.unrecordedSince && (state === 'HEALTHY' || state === 'AT_RISK') ? 'UNREACHABLE' : state;
 };
 
 /**
@@ -255,7 +271,7 @@ export const toClusterScalars = (cluster: Cluster) => {
     unlockKey: cluster.swarm?.unlockKeyDigest ? toFingerprint(cluster.swarm.unlockKeyDigest) : null,
     caDigest: cluster.swarm?.caDigest ?? null,
     rootRotationInProgress: cluster.swarm?.rootRotationInProgress ?? false,
-    watcher: { host: cluster.watchedThrough, stale: cluster.readError !== null },
+    watcher: { host: cluster.watchedThrough, stale: isStale(cluster) },
   };
 };
 /** The fields of a cluster that are available to events and filters. */

@@ -145,6 +145,7 @@ export const createClusters = async ({
   };
   const listeners: ((cluster: Cluster) => void)[] = [];
   const forgetListeners: ((id: string) => void)[] = [];
+  const unrecordedListeners = new Set<() => void>();
   const notifyListeners = (id: string): void => {
     const cluster = clusters.get(id);
     if (cluster) for (const listener of listeners) listener(cluster);
@@ -268,6 +269,24 @@ export const createClusters = async ({
     setLastRead: (id: string, lastRead: Pick<Cluster, 'observedAt' | 'watchedThrough'>): void => {
       const cluster = clusters.get(id);
       if (cluster) clusters.set(id, { ...cluster, ...lastRead });
+    },
+    /** Marks all clusters without an event, which could not be stored. `change` removes the mark, with an event. */
+    markUnrecorded: (since: Date): void => {
+      for (const cluster of clusters.values()) {
+        if (cluster.unrecordedSince || cluster.dissolvedAt) continue;
+        // Lists of nodes are cached by the identity of this map.
+        put({ ...cluster, unrecordedSince: since, nodes: new Map(cluster.nodes) });
+        notifyListeners(cluster.id);
+        for (const listener of unrecordedListeners) listener();
+      }
+    },
+    /** Returns null unless a cluster is marked as unrecorded. */
+    getUnrecordedSince: (): Date | null =>
+      [...clusters.values()].find(({ unrecordedSince }) => unrecordedSince)?.unrecordedSince ?? null,
+    /** @returns a function that removes the listener. */
+    onUnrecorded: (listener: () => void): (() => void) => {
+      unrecordedListeners.add(listener);
+      return () => void unrecordedListeners.delete(listener);
     },
     forget: async (id: string): Promise<void> => {
       await events.transact(

@@ -7,6 +7,7 @@ import { createLoop } from '../../platform/loop.ts';
 import type { GapFindings } from '../clusters/changes/gap-recovery.ts';
 import { createLeaveConfirmer } from '../clusters/changes/unconfirmed-leaves.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
+import { createHealthExpiry } from './expire-health.ts';
 import { getLatest } from './period.ts';
 import { createEventRecovery } from './recover-from-events.ts';
 import { createPeriodStore } from './store.ts';
@@ -71,6 +72,8 @@ export const openOutages = async ({
       await db.write(async (tx) => writeSetting(tx.$sql, lastAliveKey, at.toISOString()));
   };
 
+  const expiry = createHealthExpiry({ ...deps, probe: () => storeAlive(clock.now()) });
+
   let aliveDueMs = 0;
   let retentionDueMs = 0;
   const run = async (): Promise<void> => {
@@ -119,11 +122,12 @@ export const openOutages = async ({
       // Once the server listens, nobody may see a history without the gap that its downtime left.
       await store.flush().catch(logError);
       loop.start(run);
+      expiry.start();
     },
     /** The agents that disconnect afterwards cause no outage. */
     stop: async (): Promise<void> => {
       const stoppedAt = clock.now();
-      await loop.stop();
+      await Promise.all([loop.stop(), expiry.stop()]);
       await store
         .flush()
         .then(() => storeAlive(stoppedAt))

@@ -3,7 +3,7 @@ import type { Host } from '../../hosts/host.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { mapInSlices, yieldToEventLoop } from '../../platform/time-slices.ts';
 import { toNodeScalars } from '../clusters/changes/record-differences.ts';
-import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import { type Cluster, getReportedHealth, type ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { diagnoseNode } from '../clusters/health/diagnose-node.ts';
 import { agentGraceMs, getDetectionMs, getHealthDelayMs } from '../clusters/health/health-delays.ts';
@@ -51,6 +51,10 @@ export const createHealthTracker = ({
     previous: ReadonlyMap<string, Candidate>,
     hasConnectedManager: boolean,
   ): NodeHealth | null => {
+    if (cluster.unrecordedSince) {
+      const reported = getReportedHealth(cluster, node);
+      return reported === node.health ? null : reported;
+    }
     const diagnosis = diagnoseNode(cluster, node, hosts);
     const { state, cause } = diagnosis;
     if (state === node.health.state && cause === node.health.cause) return null;

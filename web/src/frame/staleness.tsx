@@ -72,7 +72,8 @@ export const ObservedMark = ({ is, label }: { is: StateName; label: string }) =>
   return asOf === null ? <Mark is={is} label={label} /> : <Mark is="off" label={`${label} ${asOf}`} />;
 };
 
-const describeCause = ({ name, state, staleSince }: ClusterSummary): string => {
+const describeCause = ({ name, state, staleSince, isUnrecorded }: ClusterSummary): string => {
+  if (isUnrecorded) return 'The server cannot write to its database';
   if (staleSince === null) return `The services of ${name} cannot be read`;
   return state === 'QUORUM_LOST' || state === 'NO_LEADER'
     ? `The managers of ${name} have no leader`

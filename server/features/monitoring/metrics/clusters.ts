@@ -1,5 +1,10 @@
 // Gauges for the last observed state of clusters and their drift from fleet documents.
-import { clusterStates, getClusterQuorum, getClusterState } from '../../../swarm/clusters/cluster.ts';
+import {
+  clusterStates,
+  getClusterQuorum,
+  getReportedClusterState,
+  isStale,
+} from '../../../swarm/clusters/cluster.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import type { Declarations } from '../../machines/fleet/declarations.ts';
 import { createGaugeFactory, gauge, type MetricSource, toEpochSeconds } from './family.ts';
@@ -26,7 +31,7 @@ export const createClusterMetrics = (
       },
       clusters.list,
       (cluster) => {
-        const currentState = getClusterState(cluster);
+        const currentState = getReportedClusterState(cluster);
         return clusterStates.map((state) => ({
           labels: { cluster: cluster.id, state },
           value: Number(state === currentState),
@@ -59,11 +64,7 @@ export const createClusterMetrics = (
       'When the cluster last answered.',
       ({ observedAt }) => observedAt && toEpochSeconds(observedAt),
     ),
-    clusterGauge(
-      'skep_cluster_stale',
-      '1: the cluster did not answer the last time.',
-      ({ readError }) => readError !== null,
-    ),
+    clusterGauge('skep_cluster_stale', '1: the last read of the cluster failed or was not stored.', isStale),
     fleetGauge(
       'skep_fleet_differences',
       'Differences from the fleet document.',

@@ -1,12 +1,16 @@
 // Gauges for hosts and their agents. Revoked hosts are excluded, and a retired one has no sample that alerts.
 import { getHostClusterId, type Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
+import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { createGaugeFactory, gauge, type MetricSource, toEpochSeconds } from './family.ts';
 
-const hideIfRetired = ({ retiredAt }: Host, isUp: boolean): boolean | null =>
-  retiredAt && !isUp ? null : isUp;
-
-export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSource[] => {
+export const createHostMetrics = (
+  hosts: Pick<Hosts, 'list'>,
+  clusters: Pick<Clusters, 'getUnrecordedSince'>,
+): readonly MetricSource[] => {
+  /** A host that seems up may have failed since the server's last write. */
+  const toUpValue = ({ retiredAt }: Host, isUp: boolean): boolean | null =>
+    (isUp ? clusters.getUnrecordedSince() : retiredAt) ? null : isUp;
   const baseLabels = ['cluster', 'host'];
   const listActiveHosts = () => hosts.list().filter(({ revokedAt }) => revokedAt === null);
   const getLabels = (host: Host) => ({ cluster: getHostClusterId(host) ?? '', host: host.id });
@@ -33,7 +37,7 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
     hostGauge(
       'skep_host_connected',
       '1: the agent is connected. Absent instead of 0 for a decommissioned host.',
-      (host) => hideIfRetired(host, host.status === 'CONNECTED'),
+      (host) => toUpValue(host, host.status === 'CONNECTED'),
     ),
     hostGauge(
       'skep_host_retired',
@@ -53,7 +57,7 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
     hostGauge(
       'skep_host_engine_up',
       '1: the Docker Engine answers. Absent instead of 0 for a decommissioned host.',
-      (host) => host.report && hideIfRetired(host, host.report.engine !== null),
+      (host) => host.report && toUpValue(host, host.report.engine !== null),
     ),
     hostGauge(
       'skep_host_last_seen_timestamp_seconds',

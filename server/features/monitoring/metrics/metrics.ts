@@ -38,7 +38,7 @@ export const createMetrics = ({
   });
   const sources = [
     ...createNodeMetrics(clusters),
-    ...createHostMetrics(hosts),
+    ...createHostMetrics(hosts, clusters),
     ...createUsageMetrics(hosts, usage),
     ...createProblemMetrics(clusters, problems),
     ...createClusterMetrics(clusters, declarations),

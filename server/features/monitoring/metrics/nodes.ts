@@ -1,5 +1,5 @@
 // Gauges for the last observed state of nodes.
-import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
+import { type Cluster, isStale, type ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { isReachable } from '../../../swarm/clusters/health/quorum.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { createGaugeFactory, gauge, type MetricSource } from './family.ts';
@@ -33,7 +33,11 @@ export const createNodeMetrics = (clusters: Pick<Clusters, 'list'>): readonly Me
         value: 1,
       }),
     ),
-    nodeGauge('skep_node_up', '1: the node is Ready.', ({ node }) => node.status.state === 'READY'),
+    nodeGauge(
+      'skep_node_up',
+      '1: the node is Ready. Absent while the server cannot write.',
+      ({ cluster, node }) => (cluster.unrecordedSince ? null : node.status.state === 'READY'),
+    ),
     gauge(
       {
         name: 'skep_node_availability',
@@ -53,15 +57,13 @@ export const createNodeMetrics = (clusters: Pick<Clusters, 'list'>): readonly Me
       '1: the manager is the leader.',
       ({ node }) => node.managerStatus?.leader ?? null,
     ),
-    nodeGauge(
-      'skep_node_reachable',
-      '1: the leader reaches the manager.',
-      ({ node }) => node.managerStatus && isReachable(node),
+    nodeGauge('skep_node_reachable', '1: the leader reaches the manager.', ({ cluster, node }) =>
+      cluster.unrecordedSince ? null : node.managerStatus && isReachable(node),
     ),
     nodeGauge(
       'skep_node_stale',
-      '1: the cluster did not answer, so data may be old.',
-      ({ cluster }) => cluster.readError !== null,
+      '1: the last read failed or was not stored, so data may be old.',
+      ({ cluster }) => isStale(cluster),
     ),
   ];
 };

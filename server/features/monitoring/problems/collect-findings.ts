@@ -163,7 +163,11 @@ export const createFindingCollector = (
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<DetectedProblem[]> => {
-    const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
+    const findings = detectServerProblems(
+      rejectedAgents.list(),
+      auditUnavailableSince,
+      clusters.getUnrecordedSince(),
+    );
     findings.push(
       ...detectServerCertificate(now),
       ...detectBackupProblems(sources.backups, now),

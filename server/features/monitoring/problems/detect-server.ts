@@ -3,6 +3,7 @@
 import { capitalize } from '../../../../shared/wording.ts';
 import type { RejectedAgent } from '../../../hosts/agents/rejected-agents.ts';
 import { nextStep } from '../../../platform/next-step.ts';
+import { checkServerDiskStep } from '../../../swarm/clusters/health/node-remedies.ts';
 import type { DetectedProblem } from './problem.ts';
 
 /** The agent stops only after the leave, so that the problem lasts as long as the swarm's state does. */
@@ -26,12 +27,16 @@ const detectOtherServer = (rejected: readonly RejectedAgent[]): DetectedProblem[
       graceMs: 0,
     }));
 
-/** @param auditUnavailableSince when writes to the audit log started to fail, or null if they work. */
+/**
+ * @param auditUnavailableSince when writes to the audit log started to fail, or null if they work.
+ * @param unrecordedSince the same for all writes, once that has lasted.
+ */
 export const detectServerProblems = (
   rejected: readonly RejectedAgent[],
   auditUnavailableSince: Date | null,
+  unrecordedSince: Date | null,
 ): DetectedProblem[] => [
-  ...(auditUnavailableSince
+  ...(auditUnavailableSince || unrecordedSince
     ? [
         {
           kind: 'AUDIT_UNAVAILABLE' as const,
@@ -39,9 +44,11 @@ export const detectServerProblems = (
           clusterId: null,
           subject: { kind: 'SERVER' as const, id: 'audit', name: 'history' },
           what: 'the server refuses changes',
-          since: auditUnavailableSince,
-          cause: 'it cannot write its audit log',
-          next: nextStep('On the server, check the disk with its data', 'df -h; df -i'),
+          since: auditUnavailableSince ?? unrecordedSince,
+          cause: unrecordedSince
+            ? 'it cannot write to its database, so the health of all nodes is unknown'
+            : 'it cannot write its audit log',
+          next: checkServerDiskStep,
           graceMs: 0,
         },
       ]

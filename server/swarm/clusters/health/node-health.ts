@@ -2,8 +2,10 @@
 import type { NodeObservation } from '../observe/observation.ts';
 
 export const healthStates = {
-  HEALTHY: 'The managers list the node as Ready, and Skep knows of no fault of its engine, network, tasks or disk.',
-  IMPAIRED: 'The node is Ready, but its overlay network is broken, it rejects tasks, its disk is full, it fails as a manager, or Skep cannot reach its engine.',
+  HEALTHY:
+    'The managers list the node as Ready, and Skep knows of no fault of its engine, network, tasks or disk.',
+  IMPAIRED:
+    'The node is Ready, but its overlay network is broken, it rejects tasks, its disk is full, it fails as a manager, or Skep cannot reach its engine.',
   DOWN: 'The node does not take part in the swarm.',
   UNKNOWN: 'Skep can confirm neither that the node works nor that it is down.',
 } as const;
@@ -37,6 +39,7 @@ export const healthCauses = {
   AWAITING_HEARTBEAT: 'the managers wait for its next heartbeat',
   NO_QUORUM: 'the managers have no quorum',
   CLUSTER_UNREACHABLE: 'no manager responds through an agent',
+  NOT_RECORDED: 'the server could not store its state',
 } as const;
 export type HealthCause = keyof typeof healthCauses;
 

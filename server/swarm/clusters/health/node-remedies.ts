@@ -27,6 +27,11 @@ export const restartEngineStep = (name: string): NextStep =>
 export const startAgentStep = (name: string): NextStep =>
   nextStep(`Start the agent on ${name}`, 'docker start skep-agent || systemctl start skep-agent');
 
+export const checkServerDiskStep: NextStep = nextStep(
+  'On the server, check the disk with its data',
+  'df -h; df -i',
+);
+
 /** The engine checks its certificate only when it starts. */
 export const setClockStep = (name: string): NextStep =>
   nextStep(`Set the clock of ${name}, then restart Docker there`, 'timedatectl set-ntp true');
@@ -150,6 +155,8 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
       return {
         next: viewStep(`Wait half a minute for ${name}. See it and its tasks`, skep.listNodeTasks(node.id)),
       };
+    case 'NOT_RECORDED':
+      return { next: checkServerDiskStep };
     case 'NO_QUORUM':
     case 'CLUSTER_UNREACHABLE':
       return { next: viewStep('See what each manager needs', skep.showAdvice(cluster.name)) };

@@ -2,7 +2,13 @@
 import { builder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
-import { type Cluster, getClusterState, getStaleSince, protectsData, tokenRoles } from '../cluster.ts';
+import {
+  type Cluster,
+  getReportedClusterState,
+  getStaleSince,
+  protectsData,
+  tokenRoles,
+} from '../cluster.ts';
 import { requireCluster } from '../find.ts';
 import { getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
 import { getReminders } from '../health/reminders.ts';
@@ -60,7 +66,7 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
     name: t.exposeString('name', { description: 'Unique name in Skep. Docker’s swarms have no names.' }),
     state: t.field({
       type: ClusterStateEnum,
-      resolve: (cluster) => getClusterState(cluster),
+      resolve: (cluster) => getReportedClusterState(cluster),
     }),
     createdAt: t.expose('createdAt', { type: 'DateTime', description: 'When Skep first saw the cluster.' }),
     adoptedAt: t.expose('adoptedAt', {
@@ -116,8 +122,13 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
       type: 'DateTime',
       nullable: true,
       description:
-        'While the cluster cannot be read: the time of the last known state of its nodes and services. Otherwise null.',
+        'While the cluster cannot be read or recorded: the time of the last known state of its nodes and services. Otherwise null.',
       resolve: getStaleSince,
+    }),
+    isUnrecorded: t.boolean({
+      description:
+        'The server cannot write to its database. Until it can, a working cluster is UNREACHABLE, and the health of its nodes is UNKNOWN.',
+      resolve: ({ unrecordedSince }) => Boolean(unrecordedSince),
     }),
     watcher: t.field({ type: WatcherRef, resolve: (cluster) => cluster }),
   }),

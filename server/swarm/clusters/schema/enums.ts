@@ -19,7 +19,9 @@ export const ClusterStateEnum = builder.enumType('ClusterState', {
       description:
         'No leader for longer than an election takes, or too many managers are locked. Tasks keep running, but nothing can be changed.',
     },
-    UNREACHABLE: { description: 'No manager has an agent that answers.' },
+    UNREACHABLE: {
+      description: 'No manager has an agent that answers, or the server cannot store the answer.',
+    },
     SPLIT: { description: 'Two running swarms have the same id.' },
     DISSOLVED: { description: 'All members have left.' },
   } satisfies Record<(typeof clusterStates)[number], { description: string }>,

@@ -126,6 +126,7 @@ addChangeSubscription('nodeChanged', {
   type: NodeEvent,
   topic: 'NODE',
   permission: 'cluster:read',
+  requiresWrites: true,
   description: 'Sends every change of a node. A filter matches if the node fits before or after the change.',
   args: (arg) => ({
     filter: arg({ type: NodeFilterInput }),

@@ -6,6 +6,7 @@ import { eventCursorField, totalCountField } from '../../../graphql/pagination.t
 import { projectionFields } from '../../../graphql/projection.ts';
 import { getHostNodeId } from '../../../hosts/host.ts';
 import { findVisibleHost, HostRef } from '../../../hosts/schema/host.ts';
+import { isStale } from '../../clusters/cluster.ts';
 import { getInitialHealth } from '../../clusters/health/node-health.ts';
 import { clusterField } from '../../clusters/schema/cluster.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
@@ -169,16 +170,21 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       description: 'Docker’s Version.Index. Grows with every write, including status changes.',
     }),
     stale: t.boolean({
-      description: 'The last read of the cluster failed, so this may be out of date.',
-      resolve: ({ clusterId }, _, { clusters }) => clusters.find(clusterId)?.readError != null,
+      description: 'The last read of the cluster failed or could not be stored, so this may be out of date.',
+      resolve: ({ clusterId }, _, { clusters }) => {
+        const cluster = clusters.find(clusterId);
+        return cluster !== null && isStale(cluster);
+      },
     }),
     isResponding: t.boolean({
       nullable: true,
       description:
         'Whether its engine answers through its agent. It is current also while the node is `stale`. Null without an agent.',
-      resolve: ({ id }, _, { hosts }) => {
+      resolve: ({ id }, _, { hosts, agentConnections }) => {
         const host = hosts.findByMember(id);
-        return host ? host.status === 'CONNECTED' && Boolean(host.report?.swarm) : null;
+        if (!host) return null;
+        const connection = host.status === 'CONNECTED' ? agentConnections.get(host.id) : null;
+        return connection !== null && (connection.isEngineResponding ?? Boolean(host.report?.swarm));
       },
     }),
     tasks: t.field({
