@@ -117,7 +117,10 @@ export const openOutages = async ({
         if (!loop.signal.aborted) gaps.update(cluster);
         loop.wake();
       });
-      hosts.onChange(absences.noteHostChange);
+      hosts.onChange((host) => {
+        absences.noteHostChange(host);
+        if (host.status === 'DISCONNECTED') loop.wake();
+      });
       hosts.onRemove(absences.forgetHost);
       // Once the server listens, nobody may see a history without the gap that its downtime left.
       await store.flush().catch(logError);

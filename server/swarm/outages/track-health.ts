@@ -44,6 +44,25 @@ export const createHealthTracker = ({
       : now;
   };
 
+  /**
+   * People reboot a drained node, and then wait until it is healthy. An agent that has not connected to this server
+   * yet keeps its delay, so that a restart of the server sends no event.
+   */
+  const hasLostAgentWhileDrained = ({ availability, health }: ObservedNode, host: Host | null): boolean =>
+    availability === 'DRAIN' &&
+    health.state === 'HEALTHY' &&
+    host?.status === 'DISCONNECTED' &&
+    absences.list().has(host.id);
+
+  /**
+   * After a quick reboot, the managers still list the node as Ready from before. Its engine becomes active only when it
+   * has registered with them again.
+   */
+  const isStartingWhileDrained = ({ availability }: ObservedNode, host: Host | null): boolean =>
+    availability === 'DRAIN' &&
+    host !== null &&
+    (!absences.isReporting(host) || host.report?.swarm?.localState !== 'ACTIVE');
+
   /** Returns the node's next health, or null if the stored one stays for now. */
   const findChange = (
     cluster: Cluster,
@@ -59,6 +78,7 @@ export const createHealthTracker = ({
     const { state, cause } = diagnosis;
     if (state === node.health.state && cause === node.health.cause) return null;
     const [now, host, before] = [clock.now(), hosts.findByMember(node.id), previous.get(node.id)];
+    if (state === 'HEALTHY' && isStartingWhileDrained(node, host)) return null;
     const since = before?.cause === cause ? getEarliest(before.since, now) : findSilenceStart(host, now);
     const differsSince = getEarliest(before?.differsSince ?? since, now);
     candidates.set(node.id, { cause, since, differsSince });
@@ -67,7 +87,9 @@ export const createHealthTracker = ({
       const isCauseCertain = cause !== 'NO_HEARTBEAT' && !isReconnecting(host);
       return { state, cause: isCauseCertain ? cause : 'MISSING', since: since.toISOString() };
     }
-    const delayMs = getHealthDelayMs(diagnosis, { cluster, node, host }, hasConnectedManager);
+    const delayMs = hasLostAgentWhileDrained(node, host)
+      ? 0
+      : getHealthDelayMs(diagnosis, { cluster, node, host }, hasConnectedManager);
     const isDue = getElapsedMs(since, now) >= delayMs && !isReconnecting(host);
     // A node whose cause keeps changing must not stay healthy.
     if (!isDue && getElapsedMs(differsSince, now) < 3 * getDetectionMs(cluster)) return null;

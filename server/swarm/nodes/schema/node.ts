@@ -135,7 +135,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
     health: t.field({
       type: NodeHealthRef,
       description:
-        'Whether the node works, and why not. `nodeChanged(fields: [HEALTH])` sends each change. An election, or a short restart of the server or an agent, does not change it.',
+        'Whether the node works, and why not. `nodeChanged(fields: [HEALTH])` sends each change. An election, or a short restart of the server or an agent, does not change it. But a drained node stops being HEALTHY as soon as its agent disconnects.',
       resolve: (node) => ({ ...(node.health ?? getInitialHealth(node)), name: node.hostname || node.id }),
     }),
     downSince: t.field({
