@@ -144,6 +144,7 @@ export const warningCodes = {
   REPLACEMENTS_PENDING: 'Some replacement tasks do not run yet.',
   REPLICAS_MAY_SWAP: 'A pinned replica may start on another of the service’s hosts, and use the data there.',
   REPOSITORY_NOT_FETCHED: 'The repository was saved, but could not be fetched.',
+  RECOVERY_RESTARTS_TASKS: 'The recovery restarts the tasks on the remaining manager.',
   RESTART_BLOCKED: 'Other services cannot replace a task on the paused nodes until the move is over.',
   RETURN_HOOK_MISSED: 'The hook that returns the node to the load balancer did not succeed.',
   ROLLBACK_CHANGES: 'The message lists what the rollback changes.',

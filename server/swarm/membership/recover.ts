@@ -149,11 +149,16 @@ export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
     ];
   };
 
-  const getWarnings = (cluster: Cluster, nodeId: string): Warning[] => [
+  const getWarnings = (cluster: Cluster, nodeId: string, hostName: string): Warning[] => [
     {
       code: 'LATEST_CHANGES_LOST',
       message: 'the latest changes are lost if only the lost managers had them',
       target: cluster.id,
+    },
+    {
+      code: 'RECOVERY_RESTARTS_TASKS',
+      message: `Docker restarts the tasks on ${hostName}, so services that work now can be down for a minute or more`,
+      target: nodeId,
     },
     ...listManagers(cluster, hosts)
       .filter(({ node }) => node.id !== nodeId)
@@ -179,7 +184,7 @@ export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
     return {
       effect: await analyzeNodeEffect(model, lost),
       guards: [...checkMajorityRecoverable(cluster), ...checkAddressIsLocal(host, plan.advertiseAddr)],
-      warnings: getWarnings(cluster, plan.nodeId),
+      warnings: getWarnings(cluster, plan.nodeId, host.name),
       impact: toQuorumImpact(computeQuorum(managers.length, up), computeQuorum(1, 1)),
     };
   };

@@ -67,6 +67,14 @@ const suggestDemotion = (excluded: readonly ExcludedNode[], cluster: string): Ne
   );
 };
 
+/** The node may be off, hung or partitioned, and in the latter cases its tasks still run. Its problem has the details. */
+const suggestBringingBack = ({ id, hostname }: Pick<ExcludedNode, 'id' | 'hostname'>): NextStep =>
+  nextStep(
+    `Bring ${hostname} back first. Its own problem says how`,
+    skep.listProblems(),
+    stepView('NODE', id),
+  );
+
 /** A pinned node that has lost a label should get it back instead. */
 const listPinConflicts = (
   { pinned = [] }: Placement,
@@ -115,6 +123,9 @@ export const suggestPlacementStep = (
       skep.updateService(service, { 'constraint-rm': conflicts }),
     );
   const nearMisses = findNearMisses(excluded);
+  // The service should return to the node with its data, before another node gets that node's label.
+  const downLast = nearMisses.find(({ node, nodeState }) => nodeState === 'DOWN' && node.id === lastNodeId);
+  if (downLast) return suggestBringingBack(downLast.node);
   const unlabelled = nearMisses.filter(({ label }) => label);
   const first = unlabelled.find(({ node }) => node.id === lastNodeId) ?? unlabelled[0];
   if (first?.label) {
@@ -146,14 +157,7 @@ export const suggestPlacementStep = (
   const demotion = suggestDemotion(excluded, cluster);
   if (demotion) return demotion;
   const down = nearMisses.find(({ rule }) => rule === 'AVAILABILITY');
-  if (down)
-    // The node may be off, hung or partitioned, and in the latter cases its tasks still run. Its own problem
-    // has the details.
-    return nextStep(
-      `Bring ${down.node.hostname} back first. Its own problem says how`,
-      skep.listProblems(),
-      stepView('NODE', down.node.id),
-    );
+  if (down) return suggestBringingBack(down.node);
   if (nearMisses.some(({ rule }) => rule === 'RESOURCES')) {
     const [roomiest] = nearMisses
       .flatMap(({ fitting, node }) => (fitting ? [{ ...fitting, node }] : []))

@@ -207,6 +207,8 @@ export const detectHostProblems = (
         cause: getEngineError(report)?.message ?? 'Docker is stopped or hangs',
         next: restartEngineStep(name),
         graceMs: isEngineUnreachable(host) ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
+        // An agent in a container restarts with the engine, and is back a few seconds before the engine answers.
+        ownGraceMs: Math.min(10_000, connectionGraceMs),
         coveredBy,
       },
     ];

@@ -27,6 +27,8 @@ type TrackOptions = {
 
 export const createProblemTracker = () => {
   const firstObservedAt = new Map<string, Date>();
+  /** Since when each finding with `ownGraceMs` has had its kind. */
+  let kindObservedMs = new Map<string, number>();
   /** When each problem stops being covered. It is infinite while the covering problem lasts. */
   const coveredUntil = new Map<string, number>();
 
@@ -40,7 +42,9 @@ export const createProblemTracker = () => {
     const pending: Problem[] = [];
     const transientIds = new Set<string>();
     let nextMs = Number.POSITIVE_INFINITY;
-    await mapInSlices(findings, ({ graceMs, topic, since, coveredBy, ...finding }) => {
+    const previousKindObservedMs = kindObservedMs;
+    kindObservedMs = new Map();
+    await mapInSlices(findings, ({ graceMs, ownGraceMs, topic, since, coveredBy, ...finding }) => {
       const id = getProblemId({ topic, ...finding });
       observedIds.add(id);
       if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
@@ -52,12 +56,18 @@ export const createProblemTracker = () => {
       // `since` comes from a manager's clock, which may be ahead of the server's.
       const sinceAt = since && since < firstObserved ? since : firstObserved;
       const dueMs = Math.max(sinceAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
-      if (before && before.kind !== finding.kind && isUnobservable(before)) found.set(id, before);
-      else if (before || dueMs <= 0)
+      const kindSinceMs = previousKindObservedMs.get(id) ?? now.getTime();
+      if (ownGraceMs) kindObservedMs.set(id, kindSinceMs);
+      const ownDueMs =
+        ownGraceMs && before?.kind !== finding.kind ? kindSinceMs + ownGraceMs - now.getTime() : 0;
+      if (ownDueMs > 0) nextMs = Math.min(nextMs, ownDueMs);
+      if (before && before.kind !== finding.kind && (ownDueMs > 0 || isUnobservable(before)))
+        found.set(id, before);
+      else if (before || Math.max(dueMs, ownDueMs) <= 0)
         found.set(id, { id, ...finding, since: startsAnew ? sinceAt : (before?.since ?? sinceAt) });
       else {
         pending.push({ id, ...finding, since: sinceAt });
-        nextMs = Math.min(nextMs, dueMs);
+        if (dueMs > 0) nextMs = Math.min(nextMs, dueMs);
       }
       if (
         finding.kind === 'TASKS_MISSING' &&

@@ -184,6 +184,8 @@ export type DetectedProblem = Omit<
   since: Date | null;
   /** How long the condition must last to become a problem. */
   graceMs: number;
+  /** How long the condition must last after another kind of its topic, whose grace period it otherwise inherits. */
+  ownGraceMs?: number;
 };
 
 /** A host, node or cluster has only one problem per topic at a time, so the id does not depend on the kind. */

@@ -2,10 +2,8 @@
 // cluster's advice, its problem and the refusals of changes all print these steps.
 
 import type { Hosts } from '../../../hosts/registry.ts';
-import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
 import { type Remedy, remedyFromSteps } from '../../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
-import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
 import { isAutolocked } from '../settings.ts';
@@ -23,7 +21,7 @@ import {
   type ObservedManager,
 } from './manager-states.ts';
 import type { HealthCause } from './node-health.ts';
-import { getNodeRemedy, type NodeRemedy } from './node-remedies.ts';
+import { getNodeRemedy, type NodeRemedy, remedyStoppedFormerManager } from './node-remedies.ts';
 import { computeQuorum, getQuorumAdvice, type Quorum } from './quorum.ts';
 import { mapDisplacedManagers } from './shared-addresses.ts';
 import { getSwarmErrorRemedy } from './swarm-errors.ts';
@@ -88,7 +86,7 @@ const adviseOnMissingManagers = (
   const missing = managers
     .filter(({ node, state }) => node.managerStatus?.reachability === 'UNREACHABLE' || state === 'LOCKED')
     .map((manager): MissingManager => {
-      const { name, node, fault } = manager;
+      const { name, node } = manager;
       const owner = displaced.get(node.id);
       if (owner && !findAddressChange(manager))
         return {
@@ -99,10 +97,7 @@ const adviseOnMissingManagers = (
             skep.decommission(node.id),
           ),
         };
-      const explained = explainManager(cluster, hosts, manager);
-      if (fault !== 'LEFT_SWARM') return explained;
-      const rejoin = chain(skep.decommission(node.id), toRejoinCommand(name, node, 'MANAGER'));
-      return { ...explained, next: viewStep(`Join ${name} again as a new node`, rejoin) };
+      return explainManager(cluster, hosts, manager);
     });
   if (missing.length === 0) return null;
   return {
@@ -122,7 +117,7 @@ const getLastResort = (cluster: Cluster, managers: readonly ObservedManager[]): 
       `Autolock is on, so Docker cannot continue with one manager. If the others cannot come back, ${restoreOrRebuild}`,
     );
   return viewStep(
-    `If the others cannot come back, continue with ${survivor.name} as the only manager. The services stay`,
+    `If the others cannot come back, continue with ${survivor.name} as the only manager. Its tasks restart`,
     skep.recoverCluster(cluster.name, survivor.name),
   );
 };
@@ -204,17 +199,12 @@ const adviseOnFormerManagers = (
   const steps: NextStep[] = [];
   const alternatives: NextStep[] = [];
   for (const { name, host, state, node } of former) {
-    const remove = skep.removeNodes([node.id]);
-    if (!host) steps.push(viewStep(`Keep the engine of ${name} stopped, and remove its node`, remove));
-    else if (state === 'GONE')
-      steps.push(
-        viewStep(`Join ${name} again as a new node`, chain(remove, toRejoinCommand(name, node, 'MANAGER'))),
-      );
-    else if (state === 'AGENT_AWAY' || state === 'ENGINE_DOWN') {
-      const text = `Start ${name}, but not together with another old manager, because two can form a second swarm. When it is back, get this advice again`;
-      steps.push(nextStep(text));
-      alternatives.push(viewStep(`If ${name} does not come back, remove its node`, remove));
-    } else steps.push(getNodeRemedy(cluster, node, hosts, 'FORMER_MANAGER').next);
+    const isRunning = host && state !== 'GONE' && state !== 'AGENT_AWAY' && state !== 'ENGINE_DOWN';
+    const { next, alternative } = isRunning
+      ? getNodeRemedy(cluster, node, hosts, 'FORMER_MANAGER')
+      : remedyStoppedFormerManager({ node, host, name }, state === 'GONE');
+    steps.push(next);
+    if (alternative) alternatives.push(alternative);
   }
   return {
     cause: `old managers from before the recovery no longer work: ${formatNames(former)}`,

@@ -56,6 +56,39 @@ const rejoinStep = ({ node, name }: Member): NextStep =>
     chain(skep.decommission(node.id), toRejoinCommand(name, node, node.role)),
   );
 
+/**
+ * Covers a node that was a manager before a recovery, and does not run.
+ * @param isGone its engine has left the old swarm, or cannot start its node.
+ */
+export const remedyStoppedFormerManager = (
+  { node, host, name }: Pick<Member, 'node' | 'host' | 'name'>,
+  isGone: boolean,
+): Omit<NodeRemedy, 'reason'> => {
+  const remove = skep.removeNodes([node.id]);
+  if (!host) return { next: viewStep(`Keep the engine of ${name} stopped, and remove its node`, remove) };
+  if (isGone)
+    return {
+      next: viewStep(
+        `Join ${name} again as a new node`,
+        chain(remove, toRejoinCommand(name, node, 'MANAGER')),
+      ),
+    };
+  return {
+    next: nextStep(
+      `Start ${name}, but not together with another old manager, because two can form a second swarm. When it is back, get this advice again`,
+    ),
+    alternative: viewStep(`If ${name} does not come back, remove its node`, remove),
+  };
+};
+
+const stoppedCauses: ReadonlySet<HealthCause> = new Set([
+  'HOST_UNREACHABLE',
+  'MISSING',
+  'AGENT_SILENT',
+  'ENGINE_DOWN',
+  'LEFT_SWARM',
+]);
+
 const remedyAddressChange = (member: Member): NodeRemedy => {
   const { cluster, host, name } = member;
   const moved = findAddressChange(member);
@@ -81,6 +114,10 @@ const testPortsStep = ({ name }: Member): NextStep =>
 
 const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason'> & { reason?: string } => {
   const { cluster, node, host, name, hosts } = member;
+  if (stoppedCauses.has(cause) && cluster.formerManagers.includes(node.id) && isFormerManager(cluster, node))
+    return remedyStoppedFormerManager(member, cause === 'LEFT_SWARM');
+  // Removing the node alone would leave the cluster one manager short, and its services without the node's labels.
+  if (cause === 'LEFT_SWARM' && node.managerStatus) return { next: rejoinStep(member) };
   switch (cause) {
     case 'HOST_UNREACHABLE':
       return { next: startMachineStep(member), alternative: removeStep(member) };
