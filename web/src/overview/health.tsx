@@ -134,7 +134,7 @@ export const useOverviewNodes = (cluster: string): NodeList => {
 };
 
 export const ClusterHealth = ({
-  cluster: { id, counts, state },
+  cluster: { id, counts, state, isUnrecorded },
   nodeList: { items, errors, reload },
 }: {
   cluster: WholeClusterSummary;
@@ -145,7 +145,7 @@ export const ClusterHealth = ({
     return errors.length > 0 ? <ErrorList errors={errors} onRetry={reload} /> : <Loading what="nodes" />;
   const nodes = [...items].sort(compareManagersFirst);
   const inactiveCount = nodes.filter(({ availability }) => availability !== 'ACTIVE').length;
-  const managerFault = managerFaults[state];
+  const managerFault = isUnrecorded ? 'Unknown' : managerFaults[state];
   const isWide = getCellsPerRow(nodes.length) > getCellsPerRow(0);
   return (
     <Section

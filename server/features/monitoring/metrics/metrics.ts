@@ -25,7 +25,7 @@ export const createMetrics = ({
   problems,
 }: {
   counts: MetricRecorders;
-  clusters: Pick<Clusters, 'list' | 'onForgotten'>;
+  clusters: Pick<Clusters, 'list' | 'onForgotten' | 'getUnrecordedSince'>;
   hosts: Pick<Hosts, 'list'>;
   declarations: Pick<Declarations, 'list'>;
   operations: Pick<Operations, 'listOpen'>;

@@ -75,7 +75,7 @@ export const remedyStoppedFormerManager = (
     };
   return {
     next: nextStep(
-      `Start ${name}, but not together with another old manager, because two can form a second swarm. When it is back, get this advice again`,
+      `Start ${name}, but not together with another old manager, because two can form a second swarm. When it is back, check again for its next step`,
     ),
     alternative: viewStep(`If ${name} does not come back, remove its node`, remove),
   };

@@ -150,6 +150,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       state: 'SUCCEEDED',
       impact: { managersBefore: 3, managersAfter: 1, reachableAfter: 1, toleratesAfter: 0 },
     });
+    expect(done.warnings).toContainEqual(expect.objectContaining({ code: 'RECOVERY_RESTARTS_TASKS' }));
     expect(Date.parse(done.observedAt)).toBeGreaterThan(
       Date.parse(done.steps.find((step: any) => step.name === 'begin anew').endedAt),
     );

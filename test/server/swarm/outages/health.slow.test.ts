@@ -1,10 +1,13 @@
 // What does not change the health of nodes, what a restart of the server keeps, and the way out that refusals print.
 // test/e2e/health has the table of faults. The tests run in order.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { createSkepClient } from '../../../../client/client.ts';
 import { at } from '../../../support/at.ts';
+import { lockSqlite, postgresLacks } from '../../../support/database.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines } from '../../../support/engines.ts';
 import { createManualShell } from '../../../support/manual-shell.ts';
+import { scrape } from '../../../support/metrics.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -145,6 +148,119 @@ it('ends the problem of a host as soon as its agent has reported to the restarte
     );
   });
 });
+
+it('ends the health of a drained node as soon as its agent is gone, but not when the server restarts', async () => {
+  const perform = createPerform(system.server.url, system.server.adminKey);
+  const { agent } = member(3);
+  await waitForState(member(3), 'HEALTHY');
+  await perform('setNodeAvailability', { nodes: ['web-4'], availability: 'DRAIN' });
+  const cursor = await readCursor();
+  await system.server.stop();
+  await agent.stop();
+  await system.server.start();
+  // This is longer than an agent needs to reconnect, and shorter than the delay of other nodes.
+  await passSeconds(14);
+  await system.withFrozenClock(() => agent.start().then(waitForAgents));
+  await passSeconds(25);
+
+  const events = followFields('HEALTH', cursor);
+  await Promise.all([member(2).agent.stop(), agent.stop()]);
+  await events.next(() => true, 'the first event');
+  expect(await readHealth(member(2))).toMatchObject({ state: 'HEALTHY' });
+  await Promise.all([member(2).agent.start(), agent.start()]);
+  await events.next(({ node }) => node.hostname === 'web-4' && node.health.state === 'HEALTHY', 'it is back');
+  expect(events.received.map(({ node }) => node).filter(({ hostname }) => hostname === 'web-4')).toEqual([
+    { hostname: 'web-4', health: { state: 'IMPAIRED', cause: 'AGENT_SILENT' } },
+    { hostname: 'web-4', health: { state: 'HEALTHY', cause: null } },
+  ]);
+  await perform('setNodeAvailability', { nodes: ['web-4'], availability: 'ACTIVE' });
+  await waitForState(member(2), 'HEALTHY');
+});
+
+it.skipIf(postgresLacks('a lock that all writes wait for'))(
+  'reports no node as healthy while the server cannot write, and recovers by itself',
+  async () => {
+    const { url, adminKey } = system.server;
+    const readCached = async (): Promise<string[]> => {
+      const { nodes } = await system.graphql('{ nodes { edges { node { stale health { state cause } } } } }');
+      return [
+        ...new Set<string>(
+          nodes.edges.map(({ node }: any) => `${node.health.state} ${node.health.cause} ${node.stale}`),
+        ),
+      ];
+    };
+    expect(await readCached()).toEqual(['HEALTHY null false']);
+    const query =
+      'subscription($after: String) { nodeChanged(after: $after, fields: [HEALTH]) { cursor node { hostname health { state cause } } } }';
+    const client = createSkepClient({ url, key: adminKey });
+    onTestFinished(() => client.close());
+    const [causes, connections]: [Record<string, unknown[]>, boolean[]] = [{}, []];
+    const events = client.subscribe(
+      query,
+      {},
+      { after: await readCursor(), onLine: (isUp) => connections.push(isUp) },
+    );
+    const reading = (async () => {
+      for await (const {
+        nodeChanged: { node },
+      } of events as AsyncIterable<any>)
+        causes[node.hostname] = [...(causes[node.hostname] ?? []), node.health.cause];
+    })();
+    await until(() => connections.length > 0, 'the subscriber is connected');
+
+    const lock = await lockSqlite(system.dir);
+    onTestFinished(() => void lock.close());
+    await member(3).agent.end();
+    await member(3).host.powerOff();
+    await until(
+      async () => (await readCached()).join() === 'UNKNOWN NOT_RECORDED true',
+      'the health expires',
+    );
+    expect(
+      await system.graphql(
+        '{ dead: node(ref: "web-4") { isResponding } alive: node(ref: "web-1") { isResponding } clusters { state isHealthy isUnrecorded } }',
+      ),
+    ).toEqual({
+      dead: { isResponding: false },
+      alive: { isResponding: true },
+      clusters: [{ state: 'UNREACHABLE', isHealthy: false, isUnrecorded: true }],
+    });
+    const metrics = await scrape(url, adminKey);
+    expect(['skep_node_up', 'skep_host_connected'].flatMap((name) => metrics.filter(name))).toEqual([]);
+    expect(metrics.value('skep_cluster_stale')).toBe(1);
+    expect((await createAdminCli(system)('node ls')).err).toMatch(
+      /^Warning: The server cannot write to its database; .*web-4 has an unknown state/s,
+    );
+    expect((await waitForProblem(system, 'AUDIT_UNAVAILABLE')).cause).toContain(
+      'health of all nodes is unknown',
+    );
+    await until(() => connections.includes(false), 'the subscriber is disconnected');
+    const stream = await fetch(url, {
+      method: 'POST',
+      headers: {
+        authorization: `Bearer ${adminKey}`,
+        accept: 'text/event-stream',
+        'content-type': 'application/json',
+      },
+      body: JSON.stringify({ query }),
+    });
+    expect(await stream.text()).toMatch(/"code":"DATABASE_UNAVAILABLE".*"retryable":true/);
+
+    lock.close();
+    await until(
+      () => causes['web-4']?.at(-1) === 'HOST_UNREACHABLE' && causes['web-1']?.at(-1) === null,
+      'the subscriber has caught up',
+    );
+    expect(causes['web-1']).toEqual(['NOT_RECORDED', null]);
+    expect(causes['web-4']).not.toContain(null);
+    expect((await readCached()).sort()).toEqual(['DOWN HOST_UNREACHABLE false', 'HEALTHY null false']);
+    await events.return?.();
+    await reading;
+    await member(3).host.start();
+    await member(3).agent.start();
+    await waitForState(member(3), 'HEALTHY');
+  },
+);
 
 it('prints the steps of the advice in each refusal, and rebuilds only where autolock rules out a recovery', async () => {
   const skep = createAdminCli(system);

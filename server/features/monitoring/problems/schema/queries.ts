@@ -24,8 +24,9 @@ builder.queryField('problems', (t) =>
 
 builder.objectField(ClusterRef, 'isHealthy', (t) =>
   t.boolean({
-    description: 'Whether `problems` has no error and no warning of the cluster.',
-    resolve: ({ id }, _, { problems }) =>
+    description: 'Whether `problems` has no error and no warning of the cluster. False while `isUnrecorded`.',
+    resolve: ({ id, unrecordedSince }, _, { problems }) =>
+      !unrecordedSince &&
       !problems.list().some(({ clusterId, severity }) => clusterId === id && severity !== 'NOTE'),
   }),
 );

@@ -5,6 +5,8 @@ import { expect, it } from 'vitest';
 import { hasRecoveredFromError, reportSchema, type SwarmReport } from '../../../../../protocol/report.ts';
 import { createFlappingDetector } from '../../../../../server/features/monitoring/problems/detect-flapping.ts';
 import { detectHostProblems } from '../../../../../server/features/monitoring/problems/detect-hosts.ts';
+import { createProblemTracker } from '../../../../../server/features/monitoring/problems/lifecycle.ts';
+import type { Problem } from '../../../../../server/features/monitoring/problems/problem.ts';
 import { followEngineRun, toEngineRun } from '../../../../../server/hosts/engine-run.ts';
 import type { Host } from '../../../../../server/hosts/host.ts';
 import type { Cluster, ObservedNode } from '../../../../../server/swarm/clusters/cluster.ts';
@@ -54,6 +56,37 @@ const listProblems = (host: Host, clockAheadMs: number | null) =>
     what,
     next.command,
   ]);
+
+it.each([
+  [15, [null, null, 'ENGINE_DOWN']],
+  [40, ['AGENT_SILENT', 'AGENT_SILENT', 'ENGINE_DOWN']],
+])('gives an engine time to answer when its agent is back after %i seconds', async (seconds, expected) => {
+  const running = toHost('running');
+  const engineError = { code: 'ENGINE_UNREACHABLE', message: 'connection refused' };
+  const starting = toHost('running', {
+    report: {
+      ...running.report,
+      engine: null,
+      swarm: null,
+      engineError,
+      engineFailure: engineError.message,
+    } as never,
+  });
+  const track = createProblemTracker();
+  let open = new Map<string, Problem>();
+  const readKind = async (host: Host, atSeconds: number): Promise<string | null> => {
+    const findings = detectHostProblems(host, { usage: null, clockAheadMs: null }, 30_000);
+    const now = new Date(1_000 * atSeconds);
+    open = (await track(findings, { open, now, startedAt: new Date(0), isUnobservable: () => false }))
+      .problems;
+    return [...open.values()][0]?.kind ?? null;
+  };
+  await readKind(toHost('running', { status: 'DISCONNECTED', lastSeenAt: new Date(0) }), 0);
+  await readKind(toHost('running', { status: 'DISCONNECTED', lastSeenAt: new Date(0) }), seconds);
+  const kinds = [];
+  for (const later of [0, 3, 10]) kinds.push(await readKind(starting, seconds + later));
+  expect(kinds).toEqual(expected);
+});
 
 it('asks to set a clock that is behind, and then only to restart Docker', () => {
   const host = toHost('notYetValid');

@@ -254,6 +254,31 @@ it.each([
   ]);
 });
 
+it('a manager that has left by force is to join again with its labels', () => {
+  const report = { swarm: { localState: 'INACTIVE', nodeId: null }, addresses: [] };
+  const host = { name: 'w', status: 'CONNECTED', report } as unknown as Host;
+  const left = Object.assign(node('a', 'DOWN'), { role: 'MANAGER', managerStatus: {}, labels: { db: 'y' } });
+  expect(detectNodeProblems(cluster(), left, onlyHost(host), 30_000)[0]?.next.command).toBe(
+    'skep decommission a && skep swarm join --host w --role manager --restore',
+  );
+});
+
+it.each([
+  ['is off', { status: 'DISCONNECTED' }],
+  ['has no engine', { status: 'CONNECTED', report: { swarm: null, addresses: [] } }],
+])('a manager from before a recovery that %s must not start together with another', (_, state) => {
+  const host = { name: 'w', ...state } as unknown as Host;
+  const former = Object.assign(node('a', 'DOWN'), { role: 'MANAGER', managerStatus: null });
+  expect(
+    detectNodeProblems({ ...cluster(), formerManagers: ['a'] }, former, onlyHost(host), 30_000),
+  ).toMatchObject([
+    {
+      next: { text: expect.stringContaining('Start w, but not together with another old manager') },
+      alternative: { command: 'skep node rm a' },
+    },
+  ]);
+});
+
 it('nodes that are down though their engine runs: the network, or the engine left the swarm', () => {
   const next = (localState: string) => {
     const host = {
@@ -307,7 +332,7 @@ it('the old node of a manager needs a decommission, because node rm refuses a ma
     role: 'MANAGER',
     managerStatus: { reachability: 'UNREACHABLE' },
   } as ObservedNode;
-  expect(getCommand(manager)).toBe('skep decommission a');
+  expect(getCommand(manager)).toBe('skep decommission a && skep swarm join --host a --role manager');
   expect(getCommand(manager, node('b', 'READY', 'h'))).toBe('skep decommission a');
   // It has already left the raft group.
   expect(getCommand({ ...manager, managerStatus: null })).toBe('skep node rm a');

@@ -149,6 +149,15 @@ it('suggests a missing label for the node on which the service ran last', () => 
   );
 });
 
+it('brings back the node on which the service ran last, before it labels another', () => {
+  const needs = getTaskRequirements(constraint('node.labels.disk==ssd') as never, []);
+  const down = node('b', { spec: { Labels: { disk: 'ssd' } }, status: { State: 'down' } });
+  const placement = computePlacement(needs, 'web', computeCapacities([node('a'), down], [web], []));
+  expect(suggestPlacementStep(placement, { cluster: 'c', service: 'web' }, [], 'b').text).toMatch(
+    /^Bring b back first/,
+  );
+});
+
 it('tells a team to correct a mount in its stack file', () => {
   const next = nextStep('Correct it', skep.updateService('shop_web', { mount: 'MOUNT' }));
   expect(toStackExplanation({ cause: 'a mount is wrong', next }, [], () => null).next).toEqual(
