@@ -47,6 +47,7 @@ const sendErrorReasons: Readonly<Record<string, string>> = {
   NOT_A_MEMBER: 'the sender’s engine does not list that address as a member of its swarm',
   EADDRNOTAVAIL: 'the sender’s agent does not have its data path address, as behind NAT or in a container',
 };
+const overdue: Inconclusive = { reason: 'the time for the check was up; name fewer hosts' };
 const noCounters: Inconclusive = {
   reason: 'the receiver’s agent does not have its data path address, as behind NAT or in a container',
 };
@@ -97,12 +98,13 @@ export const measureDataPath = async (
     { count, durationMs }: (typeof burstSizes)[number],
   ): Promise<Measurement | null> => {
     const windows: CounterWindow[] = [];
+    if (isOverdue()) return overdue;
     let before = await readCounter();
     for (let pair = 0; pair < maxBurstsPerSize; pair++) {
       // The order is random, so that periodic traffic does not look like the bursts.
       for (const hasBurst of randomInt(2) === 0 ? [true, false] : [false, true]) {
         if (before.count === null) return noCounters;
-        if (isOverdue()) return { reason: 'the time for the check was up; name fewer hosts' };
+        if (isOverdue()) return overdue;
         const { error } = await sendBurst(bytes, hasBurst ? count : 0, durationMs);
         if (error === 'EPERM') return 'REFUSED_BY_SENDER';
         if (error !== null) return { reason: sendErrorReasons[error] ?? `sending failed with ${error}` };
