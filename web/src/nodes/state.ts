@@ -18,6 +18,15 @@ const downLabels: Readonly<Partial<Record<NonNullable<Health['cause']>, string>>
   LEFT_SWARM: 'Left the swarm',
 };
 
+const impairedLabels: typeof downLabels = {
+  NO_QUORUM: 'No quorum',
+  DATA_PATH_BLOCKED: 'Network blocked',
+  GOSSIP_BROKEN: 'Network broken',
+  PATH_MTU_LOW: 'Loses large packets',
+  TASKS_REJECTED: 'Rejects tasks',
+  DISK_FULL: 'Disk full',
+};
+
 /** Returns null for a healthy node. */
 export const getHealthState = ({ state, cause }: Health): readonly [StateName, string] | null => {
   if (cause === null) return null;
@@ -25,7 +34,7 @@ export const getHealthState = ({ state, cause }: Health): readonly [StateName, s
   const isSilent = cause === 'AGENT_SILENT' || cause === 'ENGINE_DOWN';
   if (state === 'UNKNOWN') return isSilent ? ['bad', 'Not responding'] : ['off', 'Unknown'];
   if (isSilent) return ['warn', cause === 'AGENT_SILENT' ? 'Agent not connected' : 'Engine unreachable'];
-  return ['bad', cause === 'NO_QUORUM' ? 'No quorum' : 'Manager unreachable'];
+  return ['bad', impairedLabels[cause] ?? 'Manager unreachable'];
 };
 
 /** The last usage of a machine that has just failed is still returned for a minute. */
