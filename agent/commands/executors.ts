@@ -155,7 +155,7 @@ export function createExecute({
     RollBackService: (body) => rollBackService(engine, body, serviceRules),
     RotateJoinToken: (body) => rotateJoinToken(engine, body),
     SendDatagrams: createDatagramSender(engine, network),
-    SendProbes: probePorts,
+    SendProbes: (body) => probePorts(network, body),
     UnlockSwarm: (body) => unlockSwarm(engine, body),
     UpdateAgent: (body) => update(body.sha256),
     UpdateConfig: (body) => updateSecretOrConfig(engine, 'configs', body),

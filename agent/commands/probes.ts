@@ -2,9 +2,9 @@
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
+import type { HostNetwork } from '../observe/host-network.ts';
 import { readInterfaceMtus } from '../observe/interface-mtu.ts';
 import type { ProbeListener } from './probe-listen.ts';
-import { sendProbes } from './probe-send.ts';
 
 /**
  * Opens the ports briefly. It also returns this host's clock and MTUs, which the preflight needs at the same
@@ -19,7 +19,10 @@ export async function answerProbes(
 }
 
 /** Returns the outcome of each probe, in the order of the command. */
-export async function probePorts(body: CommandBodyOf<'SendProbes'>): Promise<ResultOf<'SendProbes'>> {
+export async function probePorts(
+  network: HostNetwork,
+  body: CommandBodyOf<'SendProbes'>,
+): Promise<ResultOf<'SendProbes'>> {
   const probes = body.probes.map((probe) => ({ ...probe, source: probe.source ?? null }));
-  return { outcomes: await sendProbes({ nonce: body.nonce, probes, timeoutMs: body.timeoutMs }) };
+  return { outcomes: await network.sendProbes({ nonce: body.nonce, probes, timeoutMs: body.timeoutMs }) };
 }

@@ -1,4 +1,4 @@
-// The host's own network, as the tests of the data path use it. The kernel holds that port and never responds, so one
+// The host's own network, as probes use it. The kernel holds the data path port and never responds, so one
 // agent sends datagrams and the other reads its host's UDP counters.
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -6,11 +6,12 @@ import { readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
+import { sendProbes } from '../commands/probe-send.ts';
 import { findInterface, readMtu } from './interface-mtu.ts';
 
 export type Burst = CommandBodyOf<'SendDatagrams'>;
 
-/** An agent in a container with its own network does not have the host's address, and can do none of this. */
+/** An agent in a container with its own network does not have the host's address. */
 export type HostNetwork = {
   /** Returns the MTU of the interface that has the address. */
   readMtu(address: string): number | undefined;
@@ -18,6 +19,7 @@ export type HostNetwork = {
   countDatagrams(address: string): number | null;
   /** Rejects with the system's error. */
   sendBurst(burst: Burst): Promise<void>;
+  sendProbes: typeof sendProbes;
 };
 
 /** Datagrams that are still on their way must arrive before the receiver reads its counters. */
@@ -85,6 +87,7 @@ export const systemNetwork: HostNetwork = {
     return name === undefined ? undefined : readMtu(name);
   },
   countDatagrams,
+  sendProbes,
   sendBurst: (burst) =>
     // A host with ip_nonlocal_bind would send from an address that it does not have.
     findInterface(burst.source) === undefined

@@ -37,6 +37,14 @@ const getHostNetwork = (world: World, overlay: Overlay, ownAddress: string): Hos
   return {
     readMtu: (address) => (address === ownAddress ? (overlay.mtus.get(address) ?? 1_500) : undefined),
     countDatagrams: (address) => (address === ownAddress ? (overlay.received.get(address) ?? 0) : null),
+    sendProbes: async ({ probes }) =>
+      probes.map(({ address, port, greet }) => {
+        // No agent can listen at a simulated address.
+        if (greet || port !== gossipPort) return { outcome: 'FAILED', detail: 'EADDRNOTAVAIL' };
+        const isOpen =
+          isPlugged(ownAddress) && isPlugged(address) && !isDropped(overlay, ownAddress, address, port, 1);
+        return { outcome: isOpen ? 'CONNECTED' : 'SILENT', detail: null };
+      }),
     sendBurst: async ({ address, port, count, bytes }) => {
       if (
         isPlugged(ownAddress) &&

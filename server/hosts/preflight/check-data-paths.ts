@@ -37,7 +37,11 @@ export type DataPathLink = Pick<MeasureOptions, 'allowsShortcut' | 'knownMtu'> &
   isCutOff: boolean;
 };
 
-export type CheckedDataPath = DataPathLink & { result: DataPathResult };
+/** `isGossipPortOpen` is set if 7946/tcp was tested in the same direction. */
+export type CheckedDataPath = DataPathLink & {
+  result: DataPathResult;
+  isGossipPortOpen?: boolean | undefined;
+};
 
 const timeoutMs = 120_000;
 const maxConcurrentReceivers = 32;
@@ -76,9 +80,10 @@ export const toFault = (checked: CheckedDataPath, foundAt: string): DataPathFaul
 
 /** Whether the result proves that a fault of this kind has ended. A blocked port says nothing about the packet size. */
 export const disprovesFault = (
-  { result, isSmall }: CheckedDataPath,
+  { result, isSmall, isGossipPortOpen }: CheckedDataPath,
   kind: DataPathFault['kind'],
 ): boolean => {
+  if (kind === 'GOSSIP_BLOCKED') return isGossipPortOpen === true;
   if (kind === 'MTU_LOW') return result.state === 'OPEN' && !isSmall;
   return result.state === 'INCONCLUSIVE'
     ? result.isPortOpen

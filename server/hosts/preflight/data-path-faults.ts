@@ -9,10 +9,11 @@ export type Direction = { clusterId: string; from: string; to: string };
 
 /**
  * `mtu` is the largest packet size that works, and `requiredMtu` the size that overlay networks send. `isGuessed` means
- * that the swarm may use other addresses than those that were tested.
+ * that the swarm may use other addresses than those that were tested. `GOSSIP_BLOCKED` is about 7946/tcp, and
+ * only the network watcher stores it.
  */
 export type DataPathFault = Direction & { port: number; foundAt: string; isGuessed?: boolean } & (
-    | { kind: 'BLOCKED' }
+    | { kind: 'BLOCKED' | 'GOSSIP_BLOCKED' }
     | { kind: 'MTU_LOW'; mtu: number; requiredMtu: number }
   );
 

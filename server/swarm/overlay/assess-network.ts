@@ -84,7 +84,8 @@ export const groupGossipGaps = (
       detail: gap,
     })),
     {
-      isEvidence: ({ sinceMs }) => hasLastingGap && nowMs - sinceMs >= gossipGraceMs - reportSkewMs,
+      isEvidence: ({ sinceMs, isPortBlocked }) =>
+        isPortBlocked || (hasLastingGap && nowMs - sinceMs >= gossipGraceMs - reportSkewMs),
       areConnected: (a, b) => gossip.areConnected(a, b) && !taskPairs.has(`${a} ${b}`),
     },
   );

@@ -13,7 +13,7 @@ import {
   type PathGroup,
 } from './assess-network.ts';
 import { createUsageTracker } from './attachments.ts';
-import { createGossipTracker } from './gossip.ts';
+import { createGossipTracker, type GossipView } from './gossip.ts';
 import { allowsRoutineProbes, listOverlayMembers } from './members.ts';
 import type { MissingTaskDeps } from './missing-tasks.ts';
 import { createEventDetector } from './network-events.ts';
@@ -51,6 +51,25 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
     !isGuessed &&
     [from, to].map(hosts.find).every((host) => host !== null && allowsRoutineProbes(host));
 
+  const addBlockedPorts = ({ id }: Cluster, view: GossipView): GossipView => {
+    const blocked = dataPathFaults
+      .list(id)
+      .filter((fault) => fault.kind === 'GOSSIP_BLOCKED' && isRetested(fault));
+    if (blocked.length === 0) return view;
+    const gaps = blocked.map(({ from, to, foundAt }) => ({
+      from: getNodeId(from),
+      to: getNodeId(to),
+      sinceMs: Date.parse(foundAt),
+      isLasting: true,
+      isPortBlocked: true,
+    }));
+    return {
+      gaps: [...gaps, ...view.gaps],
+      areConnected: (a, b) =>
+        view.areConnected(a, b) && prober.areConnected(getHostId(a), getHostId(b), 'GOSSIP_BLOCKED'),
+    };
+  };
+
   const assess = (cluster: Cluster): NetworkAssessment => {
     const nowMs = clock.now().getTime();
     const listNetworks = trackUsage(cluster.id, nowMs);
@@ -72,7 +91,7 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
       DATA_PATH_BLOCKED: groupFaults('DATA_PATH_BLOCKED', 'BLOCKED'),
       GOSSIP_BROKEN: groupGossipGaps(
         cluster,
-        trackGossip(cluster, nowMs),
+        addBlockedPorts(cluster, trackGossip(cluster, nowMs)),
         tables.listGaps(),
         listNetworks,
         nowMs,

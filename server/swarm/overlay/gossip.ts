@@ -10,8 +10,16 @@ import type { Path } from './blame.ts';
  */
 export const gossipGraceMs = 120_000;
 
-/** The node `from` does not know the node `to`, or with `serviceIds` the tasks of these services there. */
-export type GossipGap = Path & { sinceMs: number; isLasting: boolean; serviceIds?: readonly string[] };
+/**
+ * The node `from` does not know the node `to`. With `serviceIds`, it lacks only the tasks of these services there, and
+ * with `isPortBlocked` it cannot connect to that node's 7946/tcp.
+ */
+export type GossipGap = Path & {
+  sinceMs: number;
+  isLasting: boolean;
+  serviceIds?: readonly string[];
+  isPortBlocked?: boolean;
+};
 
 export type GossipView = { gaps: GossipGap[]; areConnected: (a: string, b: string) => boolean };
 

@@ -7,11 +7,12 @@ import {
   toFault,
 } from '../../hosts/preflight/check-data-paths.ts';
 import { type DataPathFault, toDirectionKey, toFaultKey } from '../../hosts/preflight/data-path-faults.ts';
+import { gossipPort } from '../../hosts/preflight/pairs.ts';
 import { mapPeers } from './blame.ts';
 import { type Probe, toBothDirections } from './probe-schedule.ts';
 
 export type FaultKind = DataPathFault['kind'];
-export const faultKinds: readonly FaultKind[] = ['BLOCKED', 'MTU_LOW'];
+const faultKinds: readonly FaultKind[] = ['BLOCKED', 'GOSSIP_BLOCKED', 'MTU_LOW'];
 
 /** A direction that has passed counts as working for this long. */
 const passLifetimeMs = 600_000;
@@ -23,7 +24,14 @@ const maxUnusedRetestMs = 300_000;
 /** More losses than these tell an operator nothing new, and would crowd out the other probes. */
 const maxLosses = 200;
 
-export type ProbeLedger = ReturnType<typeof createProbeLedger>;
+const listLosses = (link: CheckedDataPath, foundAt: string): DataPathFault[] => {
+  const { clusterId, from, to, isGossipPortOpen } = link;
+  const gossip = { clusterId, from: from.host.id, to: to.host.id, port: gossipPort, foundAt };
+  return [
+    toFault(link, foundAt),
+    isGossipPortOpen === false && { ...gossip, kind: 'GOSSIP_BLOCKED' as const },
+  ].flatMap((loss) => loss || []);
+};
 
 export const createProbeLedger = () => {
   /** All by `toFaultKey`. A pass is listed under each kind of fault that it disproves. */
@@ -40,7 +48,7 @@ export const createProbeLedger = () => {
   const toRetest = ({ from, to, kind }: DataPathFault): Probe => ({
     from,
     to,
-    isSmall: kind === 'BLOCKED',
+    isSmall: kind !== 'MTU_LOW',
     purpose: 'FOLLOW_UP',
   });
 
@@ -53,7 +61,7 @@ export const createProbeLedger = () => {
         const pairs = peers.flatMap((a, index) => peers.slice(index + 1).map((b) => [a, b] as const));
         if (!dueIds.has(id) || pairs.some(([a, b]) => areConnected(a, b, kind))) return [];
         const pair = pairs.find(([a, b]) => !peersById.get(a)?.includes(b));
-        return pair ? toBothDirections(...pair, { isSmall: kind === 'BLOCKED', purpose: 'FOLLOW_UP' }) : [];
+        return pair ? toBothDirections(...pair, { isSmall: kind !== 'MTU_LOW', purpose: 'FOLLOW_UP' }) : [];
       });
     });
 
@@ -103,17 +111,18 @@ export const createProbeLedger = () => {
       const [confirmed, suspected]: [DataPathFault[], DataPathFault[]] = [[], []];
       for (const link of checked) {
         if (disprovesFault(link, 'BLOCKED')) workingAddresses.add(link.from.address).add(link.to.address);
-        const loss = toFault(link, now.toISOString());
-        for (const kind of link.isSmall ? (['BLOCKED'] as const) : faultKinds) {
+        const losses = listLosses(link, now.toISOString());
+        for (const kind of faultKinds.filter((other) => !link.isSmall || other !== 'MTU_LOW')) {
+          const loss = losses.find((other) => other.kind === kind);
           const key = `${getLinkKey(link)} ${kind}`;
           const suspect = suspects.get(key);
           if (disprovesFault(link, kind)) passedAtMs.set(key, now.getTime());
-          if (loss?.kind === kind) passedAtMs.delete(key);
+          if (loss) passedAtMs.delete(key);
           if (stored.has(key)) {
             testedAtMs.set(key, now.getTime());
             suspects.delete(key);
-            if (loss?.kind === kind) confirmed.push(loss);
-          } else if (loss?.kind !== kind) suspects.delete(key);
+            if (loss) confirmed.push(loss);
+          } else if (!loss) suspects.delete(key);
           else if (suspect && now.getTime() - Date.parse(suspect.foundAt) >= confirmMs) {
             testedAtMs.set(key, now.getTime());
             suspects.delete(key);

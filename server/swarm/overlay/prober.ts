@@ -15,6 +15,7 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { getDetectionMs } from '../clusters/health/health-delays.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { readOverlayMtu } from '../networks/mtu.ts';
+import { isGossipPortOpen } from './gossip-port.ts';
 import {
   allowsRoutineProbes,
   hasNodeAddress,
@@ -100,14 +101,17 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
       signal: AbortSignal,
     ): Promise<void> => {
       const ends = mapProbedMembers(members);
+      const faults = dataPathFaults.list(cluster.id);
+      const blockedIds = new Set(
+        faults.flatMap(({ kind, from, to }) => (kind === 'MTU_LOW' ? [] : [from, to])),
+      );
       // A blamed node would fail with every peer in turn. Its retests show when it works again.
       const hostIds = members.flatMap(({ node, host }) =>
-        ends.has(host.id) && node.faults?.network?.cause !== 'DATA_PATH_BLOCKED' ? host.id : [],
+        ends.has(host.id) && !(node.faults?.network && blockedIds.has(host.id)) ? host.id : [],
       );
       for (const { host } of events.started) if (ends.has(host.id)) schedule.requestHost(host.id, hostIds);
       if (events.withChangedGossip.length > 0) schedule.requestFullRound();
 
-      const faults = dataPathFaults.list(cluster.id);
       // A node that is cut off altogether is Down before its loss is confirmed.
       const confirmMs = getDetectionMs(cluster);
       ledger.prune(faults, (id) => ends.has(id), clock.now().getTime());
@@ -119,7 +123,14 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
       if (probes.length === 0) return;
 
       const links = await toLinks(cluster, probes, ends, faults);
-      const checked = await dataPaths.probe(links, signal);
+      const [probed, gossipPorts] = await Promise.all([
+        dataPaths.probe(links, signal),
+        Promise.all(
+          links.map(async (link) => [link.probe, await isGossipPortOpen(deps.commands, link)] as const),
+        ),
+      ]);
+      const gossipByProbe = new Map(gossipPorts);
+      const checked = probed.map((link) => ({ ...link, isGossipPortOpen: gossipByProbe.get(link.probe) }));
       const finished = new Set(checked.map(getLinkKey));
       schedule.addUrgent(links.flatMap((link) => (finished.has(getLinkKey(link)) ? [] : link.probe)));
       const { confirmed, suspected } = ledger.record(
@@ -130,7 +141,7 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
       );
       const routineKeys = new Set(checked.filter(({ probe }) => probe.purpose === 'ROUTINE').map(getLinkKey));
       for (const { from, to, kind } of suspected.filter((loss) => routineKeys.has(toDirectionKey(loss))))
-        schedule.requestWitnesses({ from, to, isSmall: kind === 'BLOCKED', purpose: 'FOLLOW_UP' }, hostIds);
+        schedule.requestWitnesses({ from, to, isSmall: kind !== 'MTU_LOW', purpose: 'FOLLOW_UP' }, hostIds);
       await dataPaths.store(checked, confirmed);
     },
   };

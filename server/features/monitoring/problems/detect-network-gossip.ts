@@ -62,6 +62,13 @@ export const detectBrokenGossip = (
     ({ from, to, detail }) => !isLasting || detail.isLasting || blamedIds.has(from) || blamedIds.has(to),
   );
   const { base, isUsed, usage, blamed, between, toTestStep } = summarizePaths(context, { paths, blamedIds });
+  const blocked = paths.filter(({ detail }) => detail.isPortBlocked);
+  const reason =
+    blocked.length > 0
+      ? `7946/tcp is blocked ${summarizePaths(context, { paths: blocked, blamedIds }).directions}, so tasks on one side do not always find those on the other`
+      : `gossip on port 7946 does not work ${between}, so tasks on one side do not find those on the other`;
+  const advice =
+    blocked.length > 0 ? '' : ' If they have been open for two minutes, restart Docker where it is cut off.';
   const endIds = new Set([...blamedIds, ...paths.flatMap(({ from, to }) => [from, to])]);
   return [
     {
@@ -69,9 +76,9 @@ export const detectBrokenGossip = (
       kind: 'GOSSIP_BROKEN',
       severity: isUsed ? 'ERROR' : 'NOTE',
       what: `overlay networks of ${cluster.name} do not ${blamed ? `reach ${blamed}` : `work ${between}`}`,
-      cause: `gossip on port 7946 does not work ${between}, so tasks on one side do not find those on the other${usage}`,
+      cause: `${reason}${usage}`,
       next: toTestStep(
-        `Open ${formatOverlayPorts(cluster.swarm?.dataPathPort)} in both directions ${between}. If they are open, restart Docker where it is cut off. Then test the ports`,
+        `Open ${formatOverlayPorts(cluster.swarm?.dataPathPort)} in both directions ${between}.${advice} Then test the ports`,
       ),
       ...(paths.every(({ detail }) => detail.serviceIds) && explainMissingTasks(context, paths, state)),
       ...[...endIds].flatMap((id) => explainLostAddress(context, id))[0],

@@ -125,7 +125,10 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
     expect((await problems.waitFor('DATA_PATH_BLOCKED')).nextStep.text).toContain(allPorts);
     reopenData();
     await waitForCauses({ n2: 'GOSSIP_BROKEN' });
-    expect((await problems.waitFor('GOSSIP_BROKEN')).nextStep.text).toContain(allPorts);
+    expect(await problems.waitFor('GOSSIP_BROKEN')).toMatchObject({
+      cause: expect.stringContaining('7946/tcp is blocked from n1, n3 to n2'),
+      nextStep: { text: expect.stringContaining(allPorts) },
+    });
     reopenGossip();
     await waitForCauses({});
     await problems.waitForNone();
