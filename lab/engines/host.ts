@@ -81,6 +81,7 @@ export interface LabHostOptions extends HostLayout {
   /** Flags for dockerd, in addition to those that set its paths inside the sandbox. */
   dockerdFlags: readonly string[];
   privateFolders: readonly string[];
+  onBoot: () => Promise<void>;
   /** Returns the `folder` of another host of the lab. */
   getHostFolder: (index: number) => string;
   /** Returns the path of the bb:1 archive. */
@@ -183,7 +184,10 @@ export function createLabHost(options: LabHostOptions): LabHost {
   }
 
   async function start(): Promise<void> {
-    bootedPid ??= await boot();
+    if (bootedPid === null) {
+      bootedPid = await boot();
+      await options.onBoot();
+    }
     await exec(['sh', '-c', startEngineScript, 'start-engine', ...sandboxFlags, ...options.dockerdFlags]);
     await ready();
   }

@@ -51,6 +51,8 @@ interface AddHostOptions {
    * version share everything but Docker's folders, /var/log, /run and /tmp.
    */
   privateFolders?: readonly string[];
+  /** Runs at each boot, before the engine starts. */
+  onBoot?: (host: LabHost) => Promise<void>;
 }
 
 export const defaultDockerdFlags = ['--bridge=none', '--iptables=false'];
@@ -157,7 +159,7 @@ export function createLab(options: LabOptions): Lab {
     opening ??= open(root);
     const driver = await opening;
     const hostAddress = `${subnet}.${index}`;
-    const engine = createLabHost({
+    const engine: LabHost = createLabHost({
       index,
       version,
       root,
@@ -176,6 +178,7 @@ export function createLab(options: LabOptions): Lab {
         ...dockerdFlags,
       ],
       privateFolders,
+      onBoot: async () => hostOptions.onBoot?.(engine),
       getImageArchive: () => ensureBusyboxArchive(dir, root),
     });
     const removeHost = engine.down;

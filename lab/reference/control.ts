@@ -8,17 +8,21 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { quoteShellWord } from '../../shared/shell-quote.ts';
 import type { LabHost } from '../engines/host.ts';
+import type { PortRule } from './firewall.ts';
 import type { ReferenceSwarm } from './swarm.ts';
 import { writeWrapper } from './workstation.ts';
 
 export const controlUsage = `  lab tick               starts shop_backup, as an outside scheduler does
   lab rows               checks that the database has every acknowledged row
+  lab check              checks that the shop answers, writes rows and has lost none, with one writer per volume
   lab runs SERVICE       counts the containers that a service has started
   lab reboot HOST        also: power-off, power-on, disconnect, connect
   lab replace HOST       destroys it, and starts a blank machine with its hostname and address
   lab add NAME           starts a spare machine
   lab clone FROM TO      gives TO the swarm state of FROM
-  lab rename HOST NAME   changes its hostname`;
+  lab rename HOST NAME   changes its hostname
+  lab close HOST 4789/udp in|out [PEER]
+                         closes a port in its firewall; also: open`;
 
 export async function startControl(swarm: ReferenceSwarm, socketPath: string): Promise<Server> {
   const { binFolder, program } = swarm.workstation;
@@ -69,7 +73,29 @@ export async function startControl(swarm: ReferenceSwarm, socketPath: string): P
     return name;
   }
 
-  async function execute([command = '', argument, second]: string[]): Promise<string> {
+  function parsePortRule([portText = '', direction, peer]: (string | undefined)[]): PortRule {
+    const [, port, protocol] = /^([1-9]\d*)\/(tcp|udp)$/.exec(portText) ?? [];
+    if (!port || Number(port) > 65_535 || (direction !== 'in' && direction !== 'out'))
+      throw new Error('Name a port and a direction, such as: 4789/udp in');
+    return {
+      direction,
+      port: Number(port),
+      protocol: protocol === 'tcp' ? 'tcp' : 'udp',
+      ...(peer !== undefined && { peer: findHost(peer).address }),
+    };
+  }
+
+  async function execute([command = '', argument, second, ...rest]: string[]): Promise<string> {
+    if (command === 'check') {
+      const failures = await swarm.check();
+      if (failures.length > 0) throw new Error(failures.join('\n'));
+      return 'The shop answers, rows are written, none is lost, and no volume has two writers';
+    }
+    if (command === 'close' || command === 'open') {
+      const host = findHost(argument);
+      await swarm.firewall[command](host, parsePortRule([second, ...rest]));
+      return host.hostname;
+    }
     if (command === 'tick') return `shop_backup: ${await swarm.tickScheduler()}`;
     if (command === 'runs' && argument) return String(swarm.countRuns(argument));
     if (command === 'rows') {

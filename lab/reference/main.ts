@@ -8,15 +8,15 @@ import { engineVersions, isEngineVersion, stableVersion } from '../engines/packa
 import { createLifetime, type Lifetime } from '../lifetime.ts';
 import { stopOnSignals } from '../stop-on-signals.ts';
 import { controlUsage, startControl } from './control.ts';
+import { serverPort } from './firewall.ts';
 import { type ReferenceSwarm, stackNames, startReferenceSwarm } from './swarm.ts';
 
 const usage = `Usage: npm run reference-swarm -- [OPTIONS]
 
   --name NAME        up to 8 lower-case letters; swarms with different names run side by side (default ref)
   --engine VERSION   ${engineVersions.join(', ')} (default ${stableVersion})
-  --single-node      leaves out the two workers`;
-
-const serverPort = 4000;
+  --single-node      leaves out the two workers
+  --firewall         each host denies all traffic that the manual does not open`;
 
 const formatInstructions = (
   { hosts, manager, lab, workstation }: ReferenceSwarm,
@@ -46,16 +46,17 @@ async function main(lifetime: Lifetime): Promise<void> {
       name: { type: 'string', default: 'ref' },
       engine: { type: 'string', default: stableVersion },
       'single-node': { type: 'boolean', default: false },
+      firewall: { type: 'boolean', default: false },
       help: { type: 'boolean' },
     },
   });
   if (values.help) return console.log(usage);
-  const { name: prefix, engine: version, 'single-node': isSingleNode } = values;
+  const { name: prefix, engine: version, 'single-node': isSingleNode, firewall: hasFirewall } = values;
   if (!isEngineVersion(version)) throw new Error(`Unknown engine ${version}.\n\n${usage}`);
   const blocker = findRealEngineBlocker();
   if (blocker) throw new Error(blocker);
   const swarm = await lifetime.manage(
-    () => startReferenceSwarm({ prefix, version, isSingleNode, onProgress: console.log }),
+    () => startReferenceSwarm({ prefix, version, isSingleNode, hasFirewall, onProgress: console.log }),
     ({ down }) => down(),
   );
   await lifetime.manage(

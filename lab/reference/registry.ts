@@ -11,12 +11,12 @@ import { waitFor } from './wait-for.ts';
 export const registryPort = 5000;
 
 /** The tags of an image differ in the variable VERSION. */
-const tags = ['1', '2', '3'];
+const defaultTags = ['1', '2', '3'];
 
 type ImageConfig = { Cmd: string[]; Env?: string[]; StopSignal?: string; Volumes?: Record<string, object> };
 
 const postgresData = '/var/lib/postgresql/data';
-const images: Record<string, ImageConfig> = {
+const images = {
   busybox: { Cmd: ['sh'] },
   nginx: { Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' },
   shop: { Cmd: ['shop', 'serve'] },
@@ -26,7 +26,7 @@ const images: Record<string, ImageConfig> = {
     StopSignal: 'SIGINT',
     Volumes: { [postgresData]: {} },
   },
-};
+} satisfies Record<string, ImageConfig>;
 
 type Descriptor = { mediaType: string; size: number; digest: string };
 
@@ -55,7 +55,12 @@ async function readLayers(layersFolder: string, name: string): Promise<Buffer[]>
   return [base, gzipSync(execFileSync('tar', ['-C', scripts, '-cf', '-', ...flags, '.']))];
 }
 
-async function pushImage(repository: string, config: ImageConfig, archives: Buffer[]): Promise<void> {
+async function pushImage(
+  repository: string,
+  config: ImageConfig,
+  archives: Buffer[],
+  tags: readonly string[],
+): Promise<void> {
   const layers = await Promise.all(
     archives.map((bytes) => pushBlob(repository, 'application/vnd.docker.image.rootfs.diff.tar.gzip', bytes)),
   );
@@ -100,17 +105,22 @@ export async function startRegistry(lab: Lab, layersFolder: string, folder: stri
   await pushImages(lab, layersFolder, images);
 }
 
+/** Pushes `shop` and `busybox` with another tag. */
+export const pushRelease = (lab: Lab, layersFolder: string, tag: string): Promise<void> =>
+  pushImages(lab, layersFolder, { shop: images.shop, busybox: images.busybox }, [tag]);
+
 export async function pushImages(
   lab: Lab,
   layersFolder: string,
   configs: Record<string, ImageConfig>,
+  tags: readonly string[] = defaultTags,
 ): Promise<void> {
   const forwarded = await lab.forward(registryPort);
   try {
     const url = `http://127.0.0.1:${forwarded.port}/v2/`;
     await waitFor('the registry', () => request(url));
     for (const [name, image] of Object.entries(configs))
-      await pushImage(url + name, image, await readLayers(layersFolder, name));
+      await pushImage(url + name, image, await readLayers(layersFolder, name), tags);
   } finally {
     await forwarded.close();
   }

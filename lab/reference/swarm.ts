@@ -11,8 +11,10 @@ import {
 } from '../engines/lab.ts';
 import { type EngineVersion, stableVersion } from '../engines/packages.ts';
 import { runCommand } from '../engines/run-command.ts';
+import { mountEngineDisk } from './engine-disk.ts';
+import { createFirewall, type Firewall } from './firewall.ts';
 import { prepareLayers } from './layers.ts';
-import { registryPort, startRegistry } from './registry.ts';
+import { pushRelease, registryPort, startRegistry } from './registry.ts';
 import { createRowCounter, type RowCounter } from './row-counter.ts';
 import { createRunCounter } from './run-counter.ts';
 import { createWorkload, type Workload } from './workload.ts';
@@ -28,6 +30,10 @@ export type ReferenceSwarmOptions = {
   version?: EngineVersion;
   /** Leaves out the two workers. */
   isSingleNode?: boolean;
+  /** Each host denies all traffic that the manual does not open, in both directions. */
+  hasFirewall?: boolean;
+  /** Each engine gets a disk for `fillEngineDisk`. This needs loop devices, and rules out `cloneFrom`. */
+  hasEngineDisks?: boolean;
   /** See `LabOptions`. Default: one that is unique to this process. */
   prefix?: string;
   onProgress?: (line: string) => void;
@@ -40,6 +46,10 @@ export type ReferenceSwarm = Workload & {
   /** manager, worker1, worker2 and the spare machines. Each has docker, curl and its own /etc, /srv and /var/lib. */
   hosts: readonly LabHost[];
   workstation: Workstation;
+  /** Closes and opens ports, also without `hasFirewall`. */
+  firewall: Firewall;
+  /** Pushes `shop` and `busybox` with a new tag, which no host has pulled yet. */
+  pushRelease(tag: string): Promise<void>;
   /** Returns how many containers a service, such as `shop_migrate`, has started since the swarm was created. */
   countRuns(service: string): number;
   /** Adds a spare machine to `hosts`, in no swarm. */
@@ -59,12 +69,14 @@ async function startHost(
   hostname: string,
   version: EngineVersion,
   tools: string,
+  onBoot: (host: LabHost) => Promise<void>,
 ): Promise<LabHost> {
   const host = await lab.addHost({
     hostname,
     version,
     dockerdFlags: [...defaultDockerdFlags, `--insecure-registry=${lab.address}:${registryPort}`],
     privateFolders: ['/etc', '/opt', '/root', '/srv', '/usr/local', '/var/lib'],
+    onBoot,
   });
   await installTools(host, tools);
   return host;
@@ -84,6 +96,8 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
   const {
     version = stableVersion,
     isSingleNode = false,
+    hasFirewall = false,
+    hasEngineDisks = false,
     prefix = createProcessPrefix('rs'),
     onProgress,
   } = options;
@@ -93,6 +107,16 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
   const layersFolder = await prepareLayers(dir, onProgress);
   const toolsFolder = join(layersFolder, 'tools');
   const runs = createRunCounter();
+  const firewall = createFirewall({
+    deniesByDefault: hasFirewall,
+    workstationAddress: lab.address,
+    // The manager is the first host, and keeps its index when it is renamed.
+    isManager: ({ index }) => index === 1,
+  });
+  const onBoot = async (host: LabHost): Promise<void> => {
+    await firewall.load(host);
+    if (hasEngineDisks) await mountEngineDisk(host);
+  };
   let rows: RowCounter | undefined;
   const down = (): Promise<void> => {
     rows?.stop();
@@ -102,9 +126,9 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
   try {
     onProgress?.('starting the hosts and the registry');
     const hosts = await Promise.all([
-      startHost(lab, 'manager', version, toolsFolder),
+      startHost(lab, 'manager', version, toolsFolder, onBoot),
       ...(isSingleNode ? [] : ['worker1', 'worker2']).map((name) =>
-        startHost(lab, name, version, toolsFolder),
+        startHost(lab, name, version, toolsFolder, onBoot),
       ),
     ]);
     const [manager, ...workers] = hosts;
@@ -131,15 +155,18 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
       manager,
       hosts,
       workstation,
+      firewall,
+      pushRelease: (tag) => pushRelease(lab, layersFolder, tag),
       countRuns: runs.count,
       async addHost(hostname) {
-        const host = await startHost(lab, hostname, version, toolsFolder);
+        const host = await startHost(lab, hostname, version, toolsFolder, onBoot);
         hosts.push(host);
         runs.watch(host);
         return host;
       },
       async replaceHost(host) {
         await rows?.read();
+        firewall.reset(host);
         await host.replace();
         await installTools(host, toolsFolder);
       },

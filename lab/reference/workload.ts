@@ -1,5 +1,6 @@
 // Observes and drives the services of the reference swarm through its engines, without Skep.
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { callEngine } from '../engines/engine-http.ts';
 import type { LabHost } from '../engines/host.ts';
 import type { RowCounter } from './row-counter.ts';
@@ -11,6 +12,8 @@ type TaskContainer = {
   host: LabHost;
   /** Without registry and digest, such as `shop:1`. */
   image: string;
+  /** The names of the volumes that it can write to. */
+  writableVolumes: string[];
 };
 
 /**
@@ -28,12 +31,25 @@ export type Workload = {
   tickScheduler(): Promise<string>;
   /** Compares the acknowledged rows with the database, as soon as that responds. */
   checkRows(): Promise<RowReport>;
+  /**
+   * Checks that the shop answers, that rows are written and none is lost, and that no volume has two writers.
+   * @returns a sentence for each check that fails.
+   */
+  check(): Promise<string[]>;
   /** Waits until the services are as the stack files describe them, and the writer has written a new row. */
   waitUntilReady(): Promise<void>;
 };
 
 type EngineTask = { ID: string; Status: { State: string; Err?: string } };
-type EngineContainer = { Id: string; Image: string; Labels: Record<string, string> };
+type EngineContainer = {
+  Id: string;
+  Image: string;
+  Labels: Record<string, string>;
+  Mounts: { Type: string; Name: string; RW: boolean }[];
+};
+
+/** The writer pauses for two seconds between rows, and a busy machine delays it further. */
+const newRowTimeoutMs = 15_000;
 
 async function readEngine<T>({ socketPath }: LabHost, path: string): Promise<T> {
   const { status, text } = await callEngine(socketPath, { path });
@@ -43,9 +59,24 @@ async function readEngine<T>({ socketPath }: LabHost, path: string): Promise<T> 
 
 async function listHostContainers(host: LabHost): Promise<TaskContainer[]> {
   const containers = await readEngine<EngineContainer[]>(host, '/containers/json').catch(() => []);
-  return containers.flatMap(({ Id, Image, Labels }) => {
+  return containers.flatMap(({ Id, Image, Labels, Mounts }) => {
     const service = Labels['com.docker.swarm.service.name'];
-    return service ? [{ id: Id, service, host, image: Image.replace(/^.*\/|@.*$/g, '') }] : [];
+    const writableVolumes = Mounts.filter(({ Type, RW }) => Type === 'volume' && RW).map(({ Name }) => Name);
+    return service
+      ? [{ id: Id, service, host, image: Image.replace(/^.*\/|@.*$/g, ''), writableVolumes }]
+      : [];
+  });
+}
+
+/** Volumes of one name on two hosts count as one, because their writers split the data. */
+function describeSharedVolumes(containers: readonly TaskContainer[]): string[] {
+  return [...new Set(containers.flatMap(({ writableVolumes }) => writableVolumes))].flatMap((volume) => {
+    const writers = containers
+      .filter(({ writableVolumes }) => writableVolumes.includes(volume))
+      .map(({ service, host }) => `${service} on ${host.hostname}`);
+    return writers.length > 1
+      ? `The volume ${volume} has ${writers.length} writers: ${writers.join(', ')}`
+      : [];
   });
 }
 
@@ -77,6 +108,45 @@ export function createWorkload(manager: LabHost, hosts: readonly LabHost[], rows
     return new Map(lines.map((line) => line.split('|').map(Number) as [number, number]));
   }
 
+  async function compareRows(readStored: typeof readStoredRows): Promise<RowReport> {
+    await rows.read();
+    const times = rows.listAcknowledgedTimes();
+    const stored = await readStored();
+    const lost = times.flatMap((acknowledgedAt, index) =>
+      (stored.get(index + 1) ?? Number.POSITIVE_INFINITY) <= acknowledgedAt ? [] : index + 1,
+    );
+    return { acknowledged: times.length, lost };
+  }
+
+  async function isWritingRows(): Promise<boolean> {
+    const before = await rows.read();
+    const deadline = performance.now() + newRowTimeoutMs;
+    while (performance.now() < deadline) {
+      await delay(500);
+      if ((await rows.read()) > before) return true;
+    }
+    return false;
+  }
+
+  async function check(): Promise<string[]> {
+    const failures = await Promise.all([
+      fetchPage().then(
+        (page) => (page.includes(' from shop ') ? [] : [`The shop answers with another page: ${page}`]),
+        (error: Error) => [`The shop does not answer: ${error.message}`],
+      ),
+      isWritingRows().then((isWriting) =>
+        isWriting ? [] : [`No row was written in ${newRowTimeoutMs / 1000} seconds`],
+      ),
+      compareRows(readStoredRows).then(
+        ({ acknowledged, lost }) =>
+          lost.length > 0 ? [`${lost.length} of ${acknowledged} rows are lost`] : [],
+        (error: Error) => [`The rows cannot be read: ${error.message}`],
+      ),
+      listContainers().then(describeSharedVolumes),
+    ]);
+    return failures.flat();
+  }
+
   const waitForTasks = (service: string, state: string, count = 1): Promise<void> =>
     waitFor(`${count} ${state} tasks of ${service}`, async () => {
       const statuses = (await listTasks(service)).map(({ Status }) => Status);
@@ -96,15 +166,8 @@ export function createWorkload(manager: LabHost, hosts: readonly LabHost[], rows
         return state;
       });
     },
-    async checkRows() {
-      await rows.read();
-      const times = rows.listAcknowledgedTimes();
-      const stored = await waitFor('the database', readStoredRows);
-      const lost = times.flatMap((acknowledgedAt, index) =>
-        (stored.get(index + 1) ?? Number.POSITIVE_INFINITY) <= acknowledgedAt ? [] : index + 1,
-      );
-      return { acknowledged: times.length, lost };
-    },
+    checkRows: () => compareRows(() => waitFor('the database', readStoredRows)),
+    check,
     async waitUntilReady() {
       await waitForTasks('shop_db', 'running');
       await waitForTasks('shop_app', 'running', 2);
