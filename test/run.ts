@@ -73,7 +73,7 @@ const runTargets = async (
     console.log(isCI ? `${failureMark}${name}: FAILED. ${reason}` : `test: ${name}: SKIPPED. ${reason}`);
 };
 
-const formatOption = (name: string, description: string): string => `  --${name.padEnd(10)} ${description}`;
+const formatOption = (name: string, description: string): string => `  --${name.padEnd(12)} ${description}`;
 const usage = [
   'Usage: npm test -- [SUITE…] [--postgres] [FILE…] [Vitest options]',
   '',

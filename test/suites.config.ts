@@ -27,6 +27,10 @@ const contractFiles = 'test/lab/contract/*.test.ts';
 const mainJob = 'test/e2e/main-job.real.test.ts';
 /** It needs qemu, HAProxy and a free core, so no other suite includes it. */
 const meshFile = 'test/e2e/mesh/load-balancer.long.real.test.ts';
+/** Each takes an hour or more, so no other suite includes them. */
+const faultsFile = 'test/e2e/node-faults/game.long.real.test.ts';
+const falseAlarmsFile = 'test/e2e/node-faults/false-alarms.long.real.test.ts';
+const separateFiles = [meshFile, faultsFile, falseAlarmsFile];
 const oldestVersion = '20.10';
 
 /** Returns the engines that SKEP_ENGINES selects, for the suites that can run on any. */
@@ -84,11 +88,13 @@ export const suiteDescriptions: Readonly<Record<string, string>> = {
   long: 'the .long files, on simulated engines; CI runs one of 20 shards, such as --shard=3/20',
   'long-real': 'the .long.real files, on the oldest engine; weekly',
   mesh: 'reboots three managers behind HAProxy, in qemu; weekly',
+  faults: 'breaks the ports, disks, engines and more of the reference swarm, one at a time; weekly',
+  'false-alarms': 'an hour of updates, load and maintenance that must impair no node; weekly',
   patching: 'restarts five real engines under HTTP load, with graceful maintenance',
   impact: 'compares the predicted impact with 98 changes on real engines',
   takeovers: 'kills the active one of two servers 20 times, with its database, and freezes it once',
   machines: 'plays 200 random steps in the life of machines, on real engines',
-  all: 'all tests on all engines, except --mesh (several hours)',
+  all: 'all tests on all engines, except --mesh, --faults and --false-alarms (several hours)',
 };
 
 export const suiteProjects: readonly SuiteProject[] = [
@@ -140,10 +146,12 @@ export const suiteProjects: readonly SuiteProject[] = [
     name: 'long-real:oldest',
     engines: oldestVersion,
     include: [longRealFiles],
-    exclude: [meshFile],
+    exclude: separateFiles,
     maxWorkers: 1,
   },
   { name: 'mesh:newest', engines: 'newest', include: [meshFile] },
+  { name: 'faults:selected', engines: selectEngines(stableVersion), include: [faultsFile] },
+  { name: 'false-alarms:selected', engines: selectEngines(stableVersion), include: [falseAlarmsFile] },
 
   {
     name: 'patching:selected',
@@ -169,13 +177,13 @@ export const suiteProjects: readonly SuiteProject[] = [
   },
 
   { name: 'all:simulated', engines: 'simulated', include: [allFiles], exclude: [realFiles] },
-  { name: 'all:oldest', engines: oldestVersion, include: [allFiles], exclude: [meshFile] },
+  { name: 'all:oldest', engines: oldestVersion, include: [allFiles], exclude: separateFiles },
   { name: 'all:stable', engines: stableVersion, include: [contractFiles, mainJob] },
   {
     name: 'all:newest',
     engines: 'newest',
     include: [realFiles, contractFiles, 'test/server/swarm/networks/*.test.ts'],
-    exclude: [meshFile],
+    exclude: separateFiles,
   },
   { name: 'all:containerd', ...containerdStore },
 ];

@@ -34,6 +34,8 @@ jobs:
           - bash .ci/run --long-real --shard=3/4
           - bash .ci/run --long-real --shard=4/4
           - bash .ci/run --mesh
+          - bash .ci/run --faults
+          - bash .ci/run --false-alarms
           - SKEP_TEST_REPETITIONS=all bash .ci/run
           - bash .ci/run --unit && npm test -- --postgres
           - bash .ci/run --unit && npm run promises
