@@ -18,7 +18,7 @@ type Action = (context: {
   command: string;
 }) => Promise<unknown>;
 
-const hostName = String.raw`(?:manager|worker\d|(?:all|every|the) other (?:nodes?|hosts?))`;
+const hostName = String.raw`(?:manager|worker\d|(?:(?:all|every|the) )?other (?:nodes?|hosts?))`;
 const hostList = `${hostName}(?:(?:,? and |, )${hostName})*`;
 
 const findHosts = ({ hosts }: ReferenceSwarm, text: string): LabHost[] =>
@@ -52,7 +52,9 @@ const onEachHost =
     for (const host of context.hosts) await act(host, context);
   };
 
-const openPorts: Action = async ({ swarm, text }) => {
+const openPorts: Action = async ({ swarm, text: sentences }) => {
+  // The later sentences are background, and may name every port.
+  const [text = ''] = sentences.split('. ');
   for (const [, number, name] of text.matchAll(/(\d+)\/(tcp|udp)/g))
     for (const [from, to] of parsePaths(swarm, text)) {
       const port = { port: Number(number), protocol: name === 'tcp' ? 'tcp' : 'udp' } as const;

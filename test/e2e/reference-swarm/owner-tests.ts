@@ -12,6 +12,8 @@ export type OwnerActions = {
   adopt(): Promise<string>;
   /** The services that `adopt` pins, because it selects the protection level FULL. */
   pinnedServices?: readonly string[];
+  /** Defines tests that run right after the adoption. */
+  defineAdoptionTests?(): void;
   deploy(stack: string, tag: number): Promise<unknown>;
   restart(service: string): Promise<unknown>;
   rollBack(stack: string): Promise<unknown>;
@@ -71,6 +73,8 @@ export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerAct
     for (const stack of stackNames) expect(report).toContain(stack);
     expect(report).not.toContain('skep host add');
   });
+
+  owner.defineAdoptionTests?.();
 
   it('updates every stack', rolloutOptions, async () => {
     await Promise.all(stackNames.map((stack) => owner.deploy(stack, 2)));

@@ -1,5 +1,6 @@
 // Follows the README on the reference swarm, with the command line.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { LabHost } from '../../../lab/engines/host.ts';
 import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
@@ -7,6 +8,8 @@ import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { snippet } from '../../support/snippets.ts';
 import { answerIfAsked, spawnInTerminal } from '../../support/terminal.ts';
 import { until } from '../../support/until.ts';
+import { takeStep } from '../node-faults/operator.ts';
+import { type WatchedSwarm, watchInstallation } from '../node-faults/watch.ts';
 import {
   adoptWithCli,
   dataWarning,
@@ -20,6 +23,8 @@ import { defineOwnerTests } from './owner-tests.ts';
 
 describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${enginesLabel})`, () => {
   let installation: Installation;
+  let watched: WatchedSwarm;
+  let blockedHost: LabHost;
   const run: Installation['run'] = (line, input) => installation.run(line, input);
 
   const declineInTerminal = (line: string): ReturnType<typeof answerIfAsked> => {
@@ -34,13 +39,55 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
   };
 
   beforeAll(async () => {
-    installation = await startInstallation();
+    installation = await startInstallation({ hasFirewall: true });
+    watched = await watchInstallation(installation);
+    // Skep probes at the adoption, so a port that is closed before needs no wait for the next round.
+    blockedHost = at(await installation.swarm.listContainers('shop_db'), 0).host;
+    await installation.swarm.firewall.close(blockedHost, { direction: 'in', port: 4789, protocol: 'udp' });
   }, startTimeoutMs);
-  afterAll(() => installation?.swarm.down());
+  afterAll(async () => {
+    await watched?.stopWatching();
+    await installation?.swarm.down();
+  });
+
+  const repairBlockedPort = async (): Promise<void> => {
+    const { swarm, listProblems, listHealthEvents } = watched;
+    const { hostname } = blockedHost;
+    const findProblem = async () => (await listProblems()).find(({ kind }) => kind === 'DATA_PATH_BLOCKED');
+    const waitFor = <T>(check: () => Promise<T> | T, description: string) =>
+      until(check, description, 180_000, 500);
+    const impaired = { hostname, state: 'IMPAIRED', cause: 'DATA_PATH_BLOCKED' };
+    const [failures] = await Promise.all([
+      swarm.check(),
+      waitFor(() => listHealthEvents().length > 0, 'a subscriber hears of the node'),
+    ]);
+    expect(failures).toContainEqual(expect.stringContaining('No row was written'));
+    expect(listHealthEvents()).toEqual([impaired]);
+    const problem = await waitFor(async () => {
+      const found = await findProblem();
+      return found?.what.endsWith(`the traffic of ${hostname}`) ? found : null;
+    }, 'a problem names the node');
+
+    await takeStep(watched, problem);
+    await Promise.all([
+      waitFor(
+        async () => !(await findProblem()) && listHealthEvents().length > 1,
+        'the problem ends by itself',
+      ),
+      waitFor(async () => (await swarm.check()).length === 0, 'the shop works'),
+    ]);
+    expect(listHealthEvents()).toEqual([impaired, { hostname, state: 'HEALTHY', cause: null }]);
+  };
 
   defineOwnerTests(() => installation.swarm, {
     adopt: () => adoptWithCli(installation, { protection: '--protect' }),
     pinnedServices: ['shop_db'],
+    defineAdoptionTests: () =>
+      it(
+        'is told of a closed 4789/udp without asking, and the printed step ends it',
+        { timeout: 400_000 },
+        repairBlockedPort,
+      ),
     deploy: (stack, tag) => deployWithCli({ ...installation, run: runWithoutQuestion }, stack, tag),
     restart: (service) => runWithoutQuestion(`skep service update --force ${service}`),
     rollBack: (stack) => runWithoutQuestion(`skep stack rollback ${stack}`),
