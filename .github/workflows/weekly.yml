@@ -57,3 +57,29 @@ jobs:
       - name: Trust the checkout, which belongs to another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: ${{ matrix.command }}
+
+  # Debian lags behind the engine that new users install.
+  current-engine:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: node:24-bookworm
+      options: --privileged --init --shm-size 4g
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - name: Trust the checkout, which belongs to another user
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Download Docker's current static release
+        shell: bash
+        run: |
+          releases=https://download.docker.com/linux/static/stable/$(uname -m)
+          archive=$(curl -fsS "$releases/" | grep -oE 'docker-[0-9]+\.[0-9]+\.[0-9]+\.tgz' | sort -V | tail -n 1)
+          curl -fsS "$releases/$archive" | tar -xz -C /opt
+          /opt/docker/dockerd --version
+      - run: bash .ci/run test/lab/contract test/e2e/main-job.real.test.ts test/server/swarm/networks/networks.test.ts
+        env:
+          SKEP_ENGINES: newest
+          SKEP_ENGINE_FOLDER: /opt/docker

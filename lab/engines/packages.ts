@@ -1,8 +1,9 @@
 // Provides the root folders that contain a Docker Engine. Each consists of Debian packages that are unpacked
 // under the lab's folder, not installed.
 import { spawn } from 'node:child_process';
-import { existsSync, realpathSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import engineSources from './suites.json' with { type: 'json' };
 
@@ -10,8 +11,8 @@ import engineSources from './suites.json' with { type: 'json' };
 export type ExactVersion = `${number}.${number}`;
 
 /**
- * `newest` is whichever version Debian testing has. That version can also be selected by number, for as long
- * as Debian keeps it.
+ * `newest` is whichever version Debian testing has, or the engine in the folder that SKEP_ENGINE_FOLDER names.
+ * That version can also be selected by number.
  */
 export type EngineVersion = ExactVersion | 'newest';
 
@@ -36,9 +37,14 @@ export interface PrepareEngineOptions {
   onProgress?: (line: string) => void;
 }
 
-async function buildRoot({ dir, version, onProgress }: PrepareEngineOptions, suite: string): Promise<void> {
-  const script = join(import.meta.dirname, 'build-root.sh');
-  const build = spawn('sh', [script, dir, version, suite], { stdio: ['ignore', 'pipe', 'pipe'] });
+async function runBuildScript(
+  script: string,
+  args: readonly string[],
+  { engine, onProgress }: { engine: string } & Pick<PrepareEngineOptions, 'onProgress'>,
+): Promise<void> {
+  const build = spawn('sh', [join(import.meta.dirname, script), ...args], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   let reason = 'no reason given';
   createInterface(build.stdout).on('line', (line) => onProgress?.(line));
   createInterface(build.stderr).on('line', (line) => {
@@ -47,7 +53,41 @@ async function buildRoot({ dir, version, onProgress }: PrepareEngineOptions, sui
   const code = await new Promise<number | null>((resolve, reject) =>
     build.once('error', reject).once('close', resolve),
   );
-  if (code !== 0) throw new Error(`Docker Engine ${version} could not be prepared: ${reason}`);
+  if (code !== 0) throw new Error(`Docker Engine ${engine} could not be prepared: ${reason}`);
+}
+
+const hasEngine = (root: string): boolean => existsSync(join(root, 'usr/sbin/dockerd'));
+
+async function prepareDebianRoot({ dir, version, onProgress }: PrepareEngineOptions): Promise<string> {
+  const root = join(dir, 'roots', version);
+  if (!hasEngine(root))
+    await runBuildScript('build-root.sh', [dir, version, suites[version] ?? ''], {
+      engine: version,
+      onProgress,
+    });
+  return realpathSync(root);
+}
+
+/** Programs that the folder lacks, and the rest of the system, come from Debian's newest root. */
+async function prepareFolderRoot(options: PrepareEngineOptions, folder: string): Promise<string> {
+  if (!existsSync(join(folder, 'dockerd')))
+    throw new Error(`${folder} has no dockerd. Name a folder of programs, such as Docker's static release.`);
+  // A new release that is unpacked into the same folder must get a new root.
+  const hash = createHash('sha256').update(folder);
+  for (const name of readdirSync(folder).sort()) {
+    const file = statSync(join(folder, name), { throwIfNoEntry: false });
+    hash.update(`\0${name} ${file?.size} ${file?.mtimeMs}`);
+  }
+  const target = join(options.dir, 'roots', `folder-${hash.digest('hex').slice(0, 12)}`);
+  const root = join(target, 'newest');
+  if (!hasEngine(root)) {
+    const base = await prepareDebianRoot({ ...options, version: 'newest' });
+    await runBuildScript('add-programs.sh', [base, folder, target], {
+      engine: `of ${folder}`,
+      onProgress: options.onProgress,
+    });
+  }
+  return realpathSync(root);
 }
 
 /**
@@ -57,13 +97,11 @@ async function buildRoot({ dir, version, onProgress }: PrepareEngineOptions, sui
  */
 export async function prepareEngine(options: PrepareEngineOptions): Promise<string> {
   const { dir, version } = options;
-  const root = join(dir, 'roots', version);
-  if (existsSync(join(root, 'usr/sbin/dockerd'))) return realpathSync(root);
-  const suite = suites[version];
-  if (suite !== undefined) {
-    await buildRoot(options, suite);
-    return realpathSync(root);
-  }
+  const folder = process.env.SKEP_ENGINE_FOLDER;
+  if (folder && version === 'newest') return prepareFolderRoot(options, resolve(folder));
+  if (Object.hasOwn(suites, version)) return prepareDebianRoot(options);
+  // Debian's engine must not stand in for the folder's engine of the same version.
+  if (!folder && hasEngine(join(dir, 'roots', version))) return prepareDebianRoot(options);
   const newest = await prepareEngine({ ...options, version: 'newest' });
   if (getRootVersion(newest) === version) return newest;
   throw new Error(

@@ -14,7 +14,7 @@ import { type ReferenceSwarm, stackNames, startReferenceSwarm } from './swarm.ts
 const usage = `Usage: npm run reference-swarm -- [OPTIONS]
 
   --name NAME        up to 8 lower-case letters; swarms with different names run side by side (default ref)
-  --engine VERSION   ${engineVersions.join(', ')} (default ${stableVersion})
+  --engine VERSION   ${engineVersions.join(', ')} (default ${stableVersion}), or a folder of engine programs
   --single-node      leaves out the two workers
   --firewall         each host denies all traffic that the manual does not open`;
 
@@ -51,7 +51,10 @@ async function main(lifetime: Lifetime): Promise<void> {
     },
   });
   if (values.help) return console.log(usage);
-  const { name: prefix, engine: version, 'single-node': isSingleNode, firewall: hasFirewall } = values;
+  const { name: prefix, 'single-node': isSingleNode, firewall: hasFirewall } = values;
+  const isFolder = values.engine.includes('/');
+  if (isFolder) process.env.SKEP_ENGINE_FOLDER = values.engine;
+  const version = isFolder ? 'newest' : values.engine;
   if (!isEngineVersion(version)) throw new Error(`Unknown engine ${version}.\n\n${usage}`);
   const blocker = findRealEngineBlocker();
   if (blocker) throw new Error(blocker);

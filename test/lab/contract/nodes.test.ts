@@ -132,7 +132,10 @@ describeContract('nodes', (lab) => {
         '26.1':
           'invalid JSON: json: cannot unmarshal number into Go struct field NodeSpec.Annotations.Labels of type string',
       }[member.host.version] ??
-      'invalid JSON: json: cannot unmarshal number into Go struct field NodeSpec.Labels.n of type string';
+      // The Go version with which a newer engine was built decides how the field is named.
+      expect.stringMatching(
+        /^invalid JSON: json: cannot unmarshal number into Go struct field NodeSpec\.(Annotations\.Labels|Labels\.n) of type string$/,
+      );
     expect(refused).toMatchObject({ status: 400, message });
     const tooLarge = await api.updateNode(id, {
       Role: 'worker',

@@ -69,6 +69,7 @@ describeContract('refusals', (lab) => {
 
   test('refuses a bad init and stays outside', async () => {
     const { api } = lab.member(1);
+    const invalidPool = { ...LISTEN, DefaultAddrPool: ['10.0.0.0/33'] };
     const cases: [Record<string, unknown>, number, string][] = [
       [{}, 400, 'invalid ListenAddr "": invalid empty address'],
       [
@@ -86,11 +87,10 @@ describeContract('refusals', (lab) => {
         400,
         'advertise address must be a non-zero IP address or network interface (with optional port number)',
       ],
-      [
-        { ...LISTEN, DefaultAddrPool: ['10.0.0.0/33'] },
-        500,
-        'invalid base pool 10.0.0.0/33: invalid CIDR address: 10.0.0.0/33',
-      ],
+      // Engine 29 parses the pool together with the request.
+      Number.parseInt(lab.member(1).host.version, 10) >= 29
+        ? [invalidPool, 400, 'invalid JSON: netip.ParsePrefix("10.0.0.0/33"): prefix length out of range']
+        : [invalidPool, 500, 'invalid base pool 10.0.0.0/33: invalid CIDR address: 10.0.0.0/33'],
       [{ ...LISTEN, DataPathPort: 80 }, 500, 'Datapath port number is not in valid range (1024-49151) : 80'],
       [{ ...LISTEN, Availability: 'foo' }, 500, 'invalid Availability: "foo"'],
       [

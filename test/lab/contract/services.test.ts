@@ -1,5 +1,6 @@
 // The service behaviour that a drain relies on: tasks run, move, and report where they are.
 import { expect, test } from 'vitest';
+import { compareVersions } from '../../../server/swarm/clusters/managers/suitable-managers.ts';
 import { gracefulCommand } from '../../support/services.ts';
 import { describeContract, type Member } from './describe-contract.ts';
 import { containerSchema, serviceSchema, taskSchema } from './engine-schemas.ts';
@@ -264,7 +265,11 @@ describeContract('services', (lab) => {
     const { Spec, PreviousSpec } = await specOf();
     expect([Spec.TaskTemplate.ContainerSpec.Image, PreviousSpec]).toEqual(['bb:1', undefined]);
     const errors = (await tasksOf(lab.member(1), { service: ['web'] })).map(({ Status }) => Status.Err);
-    expect(errors).toContainEqual(expect.stringContaining('No such image: nosuch:9'));
+    // From 29.7, the task has the error of the pull, which depends on how the registry fails.
+    const reportsPullError = compareVersions(lab.member(2).host.version, '29.7') >= 0;
+    expect(errors).toContainEqual(
+      expect.stringMatching(reportsPullError ? /nosuch|registry-1\.docker\.io/ : /No such image: nosuch:9/),
+    );
     expect(await update('&rollback=previous', () => undefined)).toMatchObject({
       status: 400,
       message: expect.stringContaining('does not have a previous spec'),
