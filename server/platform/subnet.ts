@@ -66,3 +66,15 @@ export const subnetContains = (subnet: string, inner: string): boolean => {
 
 /** Two subnets overlap if the larger one contains the smaller one. */
 export const subnetsOverlap = (a: string, b: string): boolean => subnetContains(a, b) || subnetContains(b, a);
+
+/** From Engine 29, a subnet such as `0.0.0.0/24` asks Docker to choose one of that size. */
+export const isUnspecifiedSubnet = (subnet: string): boolean =>
+  /^(?:0\.0\.0\.0|::)\//.test(normalizeSubnet(subnet));
+
+/** Whether a network that was requested with one subnet may have got the other. */
+export const satisfiesSubnet = (requested: string, actual: string): boolean => {
+  if (normalizeSubnet(requested) === actual) return true;
+  const [desired, chosen] = [parseCidr(requested), parseCidr(actual)];
+  if (!desired || !chosen || !isUnspecifiedSubnet(requested)) return false;
+  return desired.family === chosen.family && (desired.length === 0 || desired.length === chosen.length);
+};

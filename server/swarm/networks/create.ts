@@ -6,16 +6,14 @@ import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { wholeCluster } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
-import { sh } from '../../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { AccessFinding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
-import { isClusterMember } from '../../hosts/host.ts';
-import { describeHostsInSubnet } from '../../hosts/preflight/address-pool.ts';
+import { mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import type { Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
@@ -24,6 +22,7 @@ import {
   isCidr,
   normalizeAddress,
   normalizeSubnet,
+  satisfiesSubnet,
   subnetContains,
   subnetsOverlap,
 } from '../../platform/subnet.ts';
@@ -35,8 +34,7 @@ import { requiredAllowances } from '../clusters/object-rules/host-access.ts';
 import { objectNameRule } from '../clusters/object-rules/object-name.ts';
 import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
-import { validateKernelSupport } from './kernels.ts';
-import { getLowMtuWarnings } from './mtu.ts';
+import { checkNewNetwork, describeSubnetOverlaps } from './check-network.ts';
 import { readNetworks } from './network.ts';
 
 const flagSchema = optional(z.boolean(), false);
@@ -109,62 +107,12 @@ const checkNoConflict = ({ name, subnets, spec }: Plan, networks: readonly Netwo
   // An ingress network may reuse the name of the previous one.
   if ((predefinedNames.has(name) && !spec?.Ingress) || networks.some((network) => network.name === name))
     throw nameTaken(name, 'network');
-  for (const { subnet } of subnets)
-    for (const network of networks) {
-      const taken = network.subnets.find((other) => subnetsOverlap(other.subnet, subnet));
-      if (taken)
-        throw new Failure(
-          'SUBNET_TAKEN',
-          `${subnet} overlaps ${taken.subnet} of network ${network.name}`,
-          'choose another subnet, or leave it out to let Docker choose',
-        );
-    }
-};
-
-/**
- * The engine accepts a subnet that contains the hosts' own addresses, and traffic between them is then lost.
- */
-const getHostSubnetWarnings = (
-  { hosts }: Pick<NetworkDeps, 'hosts'>,
-  { cluster, subnets }: Plan,
-): Warning[] =>
-  subnets.flatMap(({ subnet }) => {
-    const overlappingHosts = describeHostsInSubnet(
-      hosts.list().filter((host) => isClusterMember(host, cluster)),
-      subnet,
-    );
-    return overlappingHosts === null
-      ? []
-      : [
-          {
-            code: 'SUBNET_OF_HOSTS',
-            message: `hosts of the cluster have addresses in ${subnet}: ${overlappingHosts}. Containers on this network could not reach them. Choose another subnet`,
-            target: null,
-          },
-        ];
-  });
-
-/**
- * Newer managers cannot allocate an IPv6 subnet, so the network never gets addresses:
- * https://github.com/moby/moby/issues/52469
- */
-const getIpv6Warnings = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] => {
-  const subnet = subnets.find((entry) => entry.subnet.includes(':'))?.subnet;
-  const hasAffectedEngine = hosts
-    .list()
-    .some(
-      (host) =>
-        isClusterMember(host, cluster) && Number.parseInt(host.report?.engine?.version ?? '', 10) >= 28,
-    );
-  return subnet === undefined || !hasAffectedEngine
-    ? []
-    : [
-        {
-          code: 'IPV6_SUBNET_FAILS',
-          message: `Docker 28 and later give overlay networks no IPv6 subnet, so this network would get no addresses. Leave ${subnet} out`,
-          target: null,
-        },
-      ];
+  const [overlap] = describeSubnetOverlaps(
+    subnets.map(({ subnet }) => subnet),
+    networks,
+  );
+  if (overlap)
+    throw new Failure('SUBNET_TAKEN', overlap, 'choose another subnet, or leave it out to let Docker choose');
 };
 
 /** Whether the network has its addresses and matches the plan. */
@@ -174,7 +122,9 @@ const matchesPlan = (network: Network, desired: Plan): boolean =>
   (['attachable', 'encrypted', 'internal', 'ipv6'] as const).every(
     (flag) => network[flag] === desired[flag],
   ) &&
-  desired.subnets.every(({ subnet }) => network.subnets.some((other) => other.subnet === subnet));
+  desired.subnets.every(({ subnet }) =>
+    network.subnets.some((other) => satisfiesSubnet(subnet, other.subnet)),
+  );
 
 /** Builds the request body for Docker's API. */
 const toCreateRequest = (desired: Omit<Plan, 'cluster' | 'spec'>): Json => ({
@@ -258,16 +208,12 @@ export const createNetworkAction = (deps: NetworkDeps) => {
         findings: findUnknownFields(plan),
       });
       checkNoConflict(plan, (await readNetworks(deps, plan.cluster, true)).networks);
-      const { guards, warnings } = validateKernelSupport(deps, plan);
-      return {
-        guards,
-        warnings: [
-          ...warnings,
-          ...getHostSubnetWarnings(deps, plan),
-          ...getIpv6Warnings(deps, plan),
-          ...getLowMtuWarnings(deps, plan),
-        ],
-      };
+      return checkNewNetwork(deps, plan.cluster, {
+        encrypted: plan.encrypted,
+        subnets: plan.subnets.map(({ subnet }) => subnet),
+        driverOptions: plan.spec?.Options,
+        formatMtuRemedy: (mtu) => `Create it with --opt ${mtuOption}=${quoteForShell(mtu)}`,
+      });
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

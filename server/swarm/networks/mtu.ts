@@ -1,9 +1,7 @@
 // Compares the size of the packets that overlay networks send between hosts with the MTUs of the hosts.
-import { isObject, type Json } from '../../../shared/json.ts';
-import { quoteForShell } from '../../../shared/shell-quote.ts';
-import { isClusterMember } from '../../hosts/host.ts';
+import { isObject } from '../../../shared/json.ts';
+import type { Host } from '../../hosts/host.ts';
 import { defaultOverlayMtu, mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
-import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatSortedNames } from '../../platform/format-names.ts';
@@ -35,21 +33,23 @@ export const readOverlayMtu = async (deps: ManagerDeps, clusterId: string): Prom
   }
 };
 
-/** Docker does not derive a network's MTU from the hosts. */
+/**
+ * Docker does not derive a network's MTU from the hosts. A kernel adapts to its own interface, so a low MTU alone
+ * does not prove that packets are lost.
+ */
 export const getLowMtuWarnings = (
-  { hosts }: { hosts: Hosts },
-  { cluster, spec }: { cluster: string; spec?: Json | null },
+  members: readonly Host[],
+  driverOptions: unknown,
+  formatRemedy: (mtu: number) => string,
 ): Warning[] => {
-  const required = getMtu(spec?.Options);
-  const narrow = hosts.list().flatMap((host) => {
-    const mtu = host.report?.overlay?.mtu;
-    return isClusterMember(host, cluster) && mtu !== undefined && mtu < required
-      ? [{ name: host.name, mtu }]
-      : [];
+  const required = getMtu(driverOptions);
+  const narrow = members.flatMap(({ name, report }) => {
+    const mtu = report?.overlay?.mtu;
+    return mtu !== undefined && mtu < required ? [{ name, mtu }] : [];
   });
   if (narrow.length === 0) return [];
   const names = formatSortedNames(narrow.map(({ name, mtu }) => `${name} (${mtu})`));
   const lowest = Math.min(...narrow.map(({ mtu }) => mtu));
-  const message = `this network sends packets of ${required} bytes, more than the MTU of ${names}, so large requests can hang. Create it with --opt ${mtuOption}=${quoteForShell(lowest)}`;
+  const message = `this network sends packets of ${required} bytes, more than the MTU of ${names}. Linux usually adapts to that, but large requests hang if a link between the hosts drops such packets. ${formatRemedy(lowest)}`;
   return [{ code: 'MTU_LOW', message, target: null }];
 };

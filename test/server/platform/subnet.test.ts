@@ -1,6 +1,6 @@
 // Subnets as users write them, and as engines return them.
 import { expect, it } from 'vitest';
-import { isCidr, normalizeSubnet } from '../../../server/platform/subnet.ts';
+import { isCidr, normalizeSubnet, satisfiesSubnet } from '../../../server/platform/subnet.ts';
 
 it.each([
   ['10.20.0.0/24', '10.20.0.0/24'],
@@ -16,3 +16,15 @@ it.each([
 ])('%s is %s', (written, answered) => expect(normalizeSubnet(written)).toBe(answered));
 
 it('an address with a zone is not valid in a subnet', () => expect(isCidr('fe80::1%eth0/64')).toBe(false));
+
+it.each([
+  ['10.1.0.5/24', '10.1.0.0/24', true],
+  ['10.1.0.0/24', '10.2.0.0/24', false],
+  ['0.0.0.0/26', '10.0.6.0/26', true],
+  ['0.0.0.0/26', '10.0.6.0/24', false],
+  ['0.0.0.0/0', '10.0.6.0/24', true],
+  ['::/64', 'fd00:1::/64', true],
+  ['::/24', '10.0.6.0/24', false],
+])('a request for %s is satisfied by %s: %s', (requested, actual, expected) => {
+  expect(satisfiesSubnet(requested, actual)).toBe(expected);
+});

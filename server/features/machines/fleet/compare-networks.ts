@@ -2,6 +2,7 @@
 
 import type { Network } from '../../../../protocol/results/networks.ts';
 import type { Json } from '../../../../shared/json.ts';
+import { satisfiesSubnet } from '../../../platform/subnet.ts';
 import type { NetworkEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
 
@@ -15,9 +16,9 @@ const isDeclared = ({ input }: NetworkEntry, field: string): boolean => (input a
 /** Returns the network's subnets, with null for the fields that the document leaves unset. */
 const toComparableSubnets = ({ desired }: NetworkEntry, network: Network): unknown[] =>
   network.subnets.map((actual) => {
-    const declared = desired.subnets.find(({ subnet }) => subnet === actual.subnet);
+    const declared = desired.subnets.find(({ subnet }) => satisfiesSubnet(subnet, actual.subnet));
     return {
-      subnet: actual.subnet,
+      subnet: declared?.subnet ?? actual.subnet,
       gateway: declared && declared.gateway === null ? null : actual.gateway,
       ipRange: declared && declared.ipRange === null ? null : actual.ipRange,
     };

@@ -154,6 +154,48 @@ describe(`networks (${enginesLabel})`, () => {
     expect(await perform('removeNetwork', { cluster, network: 'odd' })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
+  it.runIf(Number.parseInt(engines.version, 10) >= 29)('lets Docker choose a subnet of a size', async () => {
+    const done = await perform('createNetwork', {
+      cluster,
+      name: 'any',
+      subnets: [{ subnet: '0.0.0.0/26' }],
+    });
+    expect(done).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
+    expect((await swarmNetworks()).find(({ Name }) => Name === 'any')).toMatchObject({
+      IPAM: { Config: [{ Subnet: expect.stringMatching(/^10\..*\/26$/) }] },
+    });
+    expect(await perform('removeNetwork', { cluster, network: 'any' })).toMatchObject({ state: 'SUCCEEDED' });
+  });
+
+  it('gives the new networks of a stack the same checks, as warnings', async () => {
+    const hostSubnet = `${system.members[0]?.host.address}/24`;
+    const content = `services:
+  web: { image: 'bb:1', networks: [secure, taken, hosts, wide, fine], deploy: { replicas: 0 } }
+networks:
+  secure: { driver_opts: { encrypted: '' } }
+  taken: { ipam: { config: [{ subnet: 10.77.0.64/26 }] } }
+  hosts: { ipam: { config: [{ subnet: ${hostSubnet} }] } }
+  wide: { driver_opts: { com.docker.network.driver.mtu: 9000 } }
+  fine: { ipam: { config: [{ subnet: 10.78.0.0/24 }] } }
+`;
+    const { state, warnings } = await perform('deployStack', {
+      cluster,
+      name: 'shop',
+      files: [{ name: 'stack.yml', content }],
+      resolveImage: 'NEVER',
+      dryRun: true,
+    });
+    expect(state).toBe('SUCCEEDED');
+    const lines = warnings.map(({ code, message }: any) => `${code} ${message}`);
+    const reportsMtu = engines.kind === 'real';
+    expect(lines.filter((line: string) => / shop_(?!web)/.test(line))).toEqual([
+      expect.stringMatching(/^SUBNET_OF_HOSTS stack.yml:6: shop_hosts: /),
+      expect.stringMatching(/^KERNEL_(LACKS_ESP|ESP_UNKNOWN) stack.yml:4: shop_secure: /),
+      expect.stringMatching(/^SUBNET_TAKEN stack.yml:5: shop_taken: .* of network app/),
+      ...(reportsMtu ? [expect.stringMatching(/^MTU_LOW stack.yml:7: shop_wide: .* driver_opts$/)] : []),
+    ]);
+  });
+
   it('refuses a name or subnet that is in use, which the engine would silently accept', async () => {
     const before = await swarmNetworks();
     for (const [input, code] of [

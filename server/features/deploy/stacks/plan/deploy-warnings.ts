@@ -8,6 +8,7 @@ import { isObject } from '../../../../../shared/json.ts';
 import type { NetworkSpec, ServiceSpec } from '../../../../../shared/service-spec.ts';
 import type { Stack } from '../../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../../stack-file/value.ts';
+import { satisfiesSubnet } from '../../../../platform/subnet.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import { indexByName } from '../by-name.ts';
 import { getStackLabel, type StackState } from '../stack-state.ts';
@@ -21,7 +22,7 @@ const findChangedNetworkFields = (spec: NetworkSpec, found: Network): string[] =
     ['internal', (spec.Internal ?? false) === found.internal],
     ['driver', found.driver === '' || spec.Driver === found.driver],
     ['encrypted', isEncrypted === found.encrypted],
-    ['subnet', subnets.every((subnet) => found.subnets.some((item) => item.subnet === subnet))],
+    ['subnet', subnets.every((subnet) => found.subnets.some((item) => satisfiesSubnet(subnet, item.subnet)))],
   ];
   return fields.filter(([, isSame]) => !isSame).map(([name]) => name);
 };

@@ -44,6 +44,7 @@ import {
   withVersions,
 } from './file-versions.ts';
 import { findForeignNameProblems, listSharedNetworks, warnOfSharedNames } from './network-names.ts';
+import { warnOfNewNetworks } from './network-warnings.ts';
 import { getOutsideAccess } from './outside-access.ts';
 import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
@@ -157,7 +158,10 @@ export const planStack = async (
   const removedFirstIds = markEarlyRemovals(deps, clusterId, steps, current).map(({ id }) => id);
   const rootContext = { stack: stack.name, approvals: deps.approvals.list(clusterId) };
   let refusal: StackPlan['refusal'] = null;
-  const warnings: Warning[] = [];
+  const warnings = warnOfNewNetworks(deps, clusterId, stack, {
+    existing: clusterObjects.networks,
+    isLimited: stackScope !== null,
+  });
   await mapInSlices(stack.services, async (service) => {
     const planned = serviceSteps.get(service.name);
     if (!planned?.write) return;
