@@ -1,5 +1,6 @@
 // Formats the status of a rolling maintenance for the terminal.
 
+import { formatEngineVersions } from '../../shared/engine-versions.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import type { MaintenanceByIdQuery } from '../generated/documents.ts';
@@ -33,6 +34,7 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
       capitalize(target.state),
       startedNode ? capitalize(startedNode.phase) : '',
       startedNode ? capitalize(startedNode.earlier) : '',
+      startedNode ? formatEngineVersions(startedNode) : '',
       target.failure ? `${getCause(target.failure)} (${target.failure.code})` : getCurrentDetail(target.id),
     ];
   });
@@ -49,7 +51,7 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
     ...(maintenance?.pausedBy ? [`Paused by:\t${toSingleLine(maintenance.pausedBy)}`] : []),
     ...(nextNodeDetail === '' ? [] : [`Next node:\t${nextNodeDetail}`]),
     '',
-    formatTable(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'NOW'], rows),
+    formatTable(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'ENGINE', 'NOW'], rows),
     ...(getWaitingNodeIds(operation).length > 0
       ? ['', sh`Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
       : []),

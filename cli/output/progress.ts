@@ -88,8 +88,20 @@ export const createProgressReporter = (
       printAboveBar(`[${index + 1}/${targets.length}] ${toSingleLine(name)}`);
     }
   };
+  const returnedNodeIds = new Set<string | null>();
+  /** The step that ends with a node's return names the versions of its engine. */
+  const printReturnedNodes = ({ action, targets, steps }: OperationFieldsFragment): void => {
+    if (action !== 'rollMaintenance') return;
+    for (const { id, state } of targets) {
+      if (state !== 'SUCCEEDED' || returnedNodeIds.has(id)) continue;
+      returnedNodeIds.add(id);
+      const detail = steps.findLast(({ name, target }) => name === 'back' && target === id)?.detail;
+      if (detail) printAboveBar(toSingleLine(detail));
+    }
+  };
   return {
     showLastSteps: (operation) => {
+      if (!session.quiet) printReturnedNodes(operation);
       if (session.quiet || !hasNamedSteps(operation)) return;
       printWarnings({ ...session, err: printAboveBar }, listWarningsToPrint(operation), printedWarnings);
       printStartedSteps(operation);
@@ -108,6 +120,7 @@ export const createProgressReporter = (
           if (!hasEnded) session.err(`${action}: waits: ${reason}`);
         }, queuedNoticeDelayMs);
       if (hasNamedSteps(operation)) printStartedSteps(operation);
+      printReturnedNodes(operation);
       // The command prints the result. Its event races with the response, so a line for it would appear only sometimes.
       if (!progress || isFinal(state)) return;
       if (session.isTerminal) {

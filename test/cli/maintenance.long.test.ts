@@ -102,8 +102,10 @@ describe('skep maintenance, on SIMULATED engines', () => {
     const one = await waiting();
     const page = await type('maintenance show');
     expect(page).toContain('Reason:\t\tkernel update\n');
-    expect(page).toMatch(/^NODE ID +NODE +STATE +PHASE +RETURNS TO +NOW$/m);
-    expect(page).toMatch(new RegExp(`^${one} +\\S+ +Running +Go ahead +Active +\\S+ is drained; `, 'm'));
+    expect(page).toMatch(/^NODE ID +NODE +STATE +PHASE +RETURNS TO +ENGINE +NOW$/m);
+    expect(page).toMatch(
+      new RegExp(`^${one} +\\S+ +Running +Go ahead +Active +[\\d.]+\\S* +\\S+ is drained; `, 'm'),
+    );
     expect(page).toContain('Nodes are waiting for your go-ahead: skep maintenance proceed --operation ');
     expect(JSON.parse(await type('maintenance show --format json')).maintenance).toMatchObject({
       maxUnavailable: 1,
@@ -127,7 +129,12 @@ describe('skep maintenance, on SIMULATED engines', () => {
     expect(output).toMatch(/^skep maintenance roll: 1 of 2 nodes, RUNNING/m);
     expect(new Set(Object.values(await availability()))).toEqual(new Set(['ACTIVE']));
     // With none open the newest is shown, and nothing can be said to it.
-    expect(await type('maintenance show')).toContain('State:\t\tSUCCEEDED');
+    const lastPage = await type('maintenance show');
+    expect(lastPage).toContain('State:\t\tSUCCEEDED');
+    for (const name of [first, other]) {
+      expect(lastPage).toMatch(new RegExp(` ${name} +Succeeded .* \\d\\S+ \\(unchanged\\)`));
+      expect(output).toMatch(new RegExp(`^${name} is back with Engine \\d\\S+ \\(unchanged\\)$`, 'm'));
+    }
     expect(await type('maintenance show -q')).toBe('');
     expect(await skep('maintenance pause')).toMatchObject({ code: 1 });
   });

@@ -68,6 +68,12 @@ describe.skipIf(engines.kind !== 'real')('an engine upgrade with the server kill
       }
       const { state, out } = await waitForTurn();
       expect(state, out).toBe('SUCCEEDED');
+      expect(JSON.parse(out).maintenance.nodes).toMatchObject(
+        swarm.hosts.map(() => ({
+          engineVersionBefore: expect.stringMatching(/^20\.10\./),
+          engineVersionAfter: expect.stringContaining(getRootVersion(root)),
+        })),
+      );
       const quietUntil = Date.now() + messageDueMs;
       expect(await listServices()).toEqual(before);
       expect(await listCacheNodes()).toEqual(cacheNodes);

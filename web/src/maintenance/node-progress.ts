@@ -1,4 +1,5 @@
 // Derives the progress of each node in a rolling maintenance.
+import { formatEngineVersions } from '../../../shared/engine-versions.ts';
 import type { MaintenancesQuery } from '../../generated/documents.ts';
 import { formatEnum } from '../ui/format.ts';
 import type { StateName } from '../ui/state.tsx';
@@ -24,6 +25,8 @@ export type NodeProgress = {
   hasEnded: boolean;
   causesOutage: boolean;
   skipsDrain: boolean;
+  /** The versions of its engine before and after, as far as they are known. */
+  engine: string;
   /** A description of the node's latest step. */
   detail: string | null;
   failure: string | null;
@@ -50,6 +53,7 @@ export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOper
       hasEnded,
       causesOutage: status?.causesOutage ?? false,
       skipsDrain: status?.skipsDrain ?? false,
+      engine: formatEngineVersions(status ?? {}),
       detail: hasEnded ? null : describeLatestStep(id),
       failure: failure?.message ?? null,
     };

@@ -48,6 +48,7 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
         );
       },
     },
+    { title: 'Engine', cell: ({ engine }) => <span className="quiet">{engine}</span>, breakpoint: 'm' },
     {
       title: 'Latest step',
       cell: ({ failure, detail }) => <span className="quiet">{failure ?? detail}</span>,

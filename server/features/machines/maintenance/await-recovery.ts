@@ -11,7 +11,7 @@ import { isReachable } from '../../../swarm/clusters/health/quorum.ts';
 import { extendAfterRestart } from '../../../swarm/drain/await-workload.ts';
 import { requireNode } from '../../../swarm/nodes/plan.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import type { MaintainedNode, MaintenancePlan } from './plan.ts';
+import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
 
 const pollIntervalMs = 500;
 const engineTimeoutMs = 3_000;
@@ -71,6 +71,28 @@ const checkRecovery = async (
   return state.began;
 };
 
+/** The agent's report and the managers' record can each lag behind a quick restart, so either proves a change. */
+const recordEngineVersion = (
+  { hosts, clusters }: MaintenanceDeps,
+  { clusterId }: MaintenancePlan,
+  nodeId: string,
+  work: NodeMaintenance,
+): void => {
+  const versions = [
+    hosts.findByMember(nodeId)?.report?.engine?.version,
+    clusters.find(clusterId)?.nodes.get(nodeId)?.engineVersion,
+  ].filter(Boolean);
+  work.engineVersionAfter = versions.find((version) => version !== work.engineVersionBefore) ?? versions[0];
+};
+
+const describeEngineChange = ({
+  engineVersionBefore: before,
+  engineVersionAfter: after,
+}: NodeMaintenance): string => {
+  if (!before || !after) return '';
+  return ` with Engine ${after} (${before === after ? 'unchanged' : `was ${before}`})`;
+};
+
 /**
  * @returns false if the operation was cancelled first.
  * @throws Failure NOT_BACK at the deadline, or NODE_NOT_FOUND.
@@ -105,6 +127,7 @@ export const waitForRecovery = (
       );
     if (observedAt === 'cancelled') return false;
     run.observed(observedAt);
-    updateStep(`${name} is back`);
+    recordEngineVersion(deps, plan, nodeId, work);
+    updateStep(`${name} is back${describeEngineChange(work)}`);
     return true;
   });

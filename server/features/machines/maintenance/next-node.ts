@@ -136,6 +136,7 @@ const reserveNode = async (
       causesOutage: causesOutage(nodes, node),
       skipsDrain: skipsDrain(deps, clusterId, nodes, node),
       hostsServer: deps.guards.hostsServer(node.id),
+      engineVersionBefore: node.engineVersion,
       bootId: null,
       wentOn: null,
     };

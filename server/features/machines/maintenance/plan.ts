@@ -96,6 +96,9 @@ export type NodeMaintenance = {
   /** The engine's version at that time and, before an outage, the newest version of any node. */
   engineVersion?: string;
   raftIndex?: number;
+  /** The engine's version when the node's turn began, and when the node was back. */
+  engineVersionBefore?: string;
+  engineVersionAfter?: string;
   /** The start of the engine at that time, if its agent reported one. */
   engineStart?: EngineStartReport | undefined;
   /** The reason to proceed, if it was only an absence, which a network outage also causes. */

@@ -25,6 +25,16 @@ const MaintenanceNode = builder.objectRef<NodeMaintenance & { id: string }>('Mai
         'Whether the node keeps its tasks, because it is the only node or a drain would stop the Skep server.',
       resolve: ({ skipsDrain }) => skipsDrain ?? false,
     }),
+    engineVersionBefore: t.string({
+      nullable: true,
+      description: 'The version of the node’s engine when its maintenance began. Null if unknown.',
+      resolve: ({ engineVersionBefore }) => engineVersionBefore || null,
+    }),
+    engineVersionAfter: t.string({
+      nullable: true,
+      description: 'The version of the node’s engine when the node was back. Null before that.',
+      resolve: ({ engineVersionAfter }) => engineVersionAfter ?? null,
+    }),
     wentOn: t.string({
       nullable: true,
       description: 'Why the node went on, or who gave the go-ahead. Null before that.',
