@@ -4,6 +4,7 @@ import { getKernelFeatureState, kernelFeatures, kernelModules, missingFeatureMes
 import { findBlockedManagerPort } from '../manager-port-error.ts';
 import {
   engineFaults,
+  formatFixedVersions,
   formatSettingRemedy,
   getSwarmIncompatibility,
   hasEngineFault,
@@ -35,6 +36,9 @@ const certificateLifetimeMs = 90 * 24 * 3_600_000;
 const requiredMtu = 1_500;
 const vxlanBytes = 50;
 
+/** Most engines have some known fault, so the others get one note per cluster instead of a warning per join. */
+const joinFaults = ['JOIN_ADDRESS', 'ENCRYPTED_OVERLAY'] as const;
+
 const checkEngine = ({ id, name, engineVersion }: ReadyHost): ReadinessFinding[] => {
   if (engineVersion === null) return [];
   if (isEngineTooOld(engineVersion))
@@ -46,8 +50,7 @@ const checkEngine = ({ id, name, engineVersion }: ReadyHost): ReadinessFinding[]
         'update Docker on that host',
       ),
     ];
-  const faults = Object.keys(engineFaults) as (keyof typeof engineFaults)[];
-  return faults
+  return joinFaults
     .filter((fault) => hasEngineFault(engineVersion, fault))
     .map((fault) =>
       warningFinding(
@@ -56,7 +59,7 @@ const checkEngine = ({ id, name, engineVersion }: ReadyHost): ReadinessFinding[]
         aboutHost(
           name,
           (subject) =>
-            `${subject} has engine ${engineVersion}: ${engineFaults[fault].message} (${engineFaults[fault].source})`,
+            `${subject} has engine ${engineVersion}: ${engineFaults[fault].message}; fixed in ${formatFixedVersions(fault)} (${engineFaults[fault].source})`,
         ),
         'update Docker on that host',
       ),
@@ -260,7 +263,7 @@ export const checkFirewallBackends = (hosts: readonly Host[]): ReadinessFinding[
           name,
           (subject) => `the engine of ${subject} uses nftables, with which it refuses swarms by default`,
         ),
-        'in /etc/docker/daemon.json, remove firewall-backend, or from Engine 29.6 enable the feature swarm-nftables',
+        'in /etc/docker/daemon.json, remove firewall-backend. Swarms with nftables are experimental, and need Engine 29.10 or later',
       ),
     );
 

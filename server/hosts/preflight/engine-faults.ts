@@ -1,43 +1,141 @@
-// Serious swarm bugs in old engines, by version. Only bugs with a source are listed.
+// Serious swarm bugs of Docker Engine, by version. Only bugs with a source are listed.
 import type { Host } from '../host.ts';
 
 type EngineFault = {
   /** What goes wrong. */
   message: string;
   /**
-   * The first fixed version, followed by the first fixed version of each later major release that also had
-   * the bug.
+   * Each range goes from the first version with the bug to the first with the fix, in ascending order. It
+   * starts at 0 if no version is known to be older than the bug.
    */
-  fixedIn: readonly [string, ...string[]];
+  affected: readonly (readonly [from: string, fixedIn: string])[];
+  /** It matters only to a cluster with an encrypted overlay network. */
+  needsEncryption?: true;
   source: string;
 };
 
+/** When the table was last compared with Docker's release notes, and the newest release that they covered. */
+export const engineFaultsReview = { date: '2027-01-03', version: '29.10.1' } as const;
+
+/** The worst faults come first. */
 export const engineFaults = {
-  JOIN_ADDRESS: {
-    message:
-      'once promoted, it can reach the raft group only through the manager that it first joined; fixed in 25.0.6, 26.1.4 and 27.0',
-    fixedIn: ['25.0.6', '26.1.4'],
-    source: 'https://github.com/moby/moby/pull/47854',
+  MANAGER_CERTIFICATE: {
+    message: 'a worker can obtain a manager’s certificate (CVE-2026-115539)',
+    affected: [['0', '29.9.3']],
+    source: 'https://github.com/moby/swarmkit/security/advisories/GHSA-628g-hv7f-pgjc',
   },
   ENCRYPTED_OVERLAY: {
     message:
-      'encrypted overlay networks may send and accept unencrypted traffic (CVE-2023-28840, 28841, 28842); fixed in 20.10.24 and 23.0.3',
-    fixedIn: ['20.10.24', '23.0.3'],
+      'encrypted overlay networks may send and accept unencrypted traffic (CVE-2023-28840, 28841, 28842)',
+    affected: [
+      ['0', '20.10.24'],
+      ['23.0.0', '23.0.3'],
+    ],
+    needsEncryption: true,
     source: 'https://github.com/moby/moby/security/advisories/GHSA-vwm3-crmr-xfxw',
   },
+  FIREWALLD_RELOAD: {
+    message: 'a reload of firewalld can end the encryption of overlay networks (CVE-2026-115538)',
+    affected: [['0', '29.9.3']],
+    needsEncryption: true,
+    source: 'https://github.com/moby/moby/security/advisories/GHSA-6jhp-7446-hf7f',
+  },
+  FORGED_FRAMES: {
+    message: 'any user of a node can send forged frames into encrypted overlay networks (CVE-2026-92542)',
+    affected: [['0', '29.8.2']],
+    needsEncryption: true,
+    source: 'https://github.com/moby/moby/security/advisories/GHSA-6m9p-4h64-m6vh',
+  },
+  RAFT_SNAPSHOT: {
+    message: 'a large Raft snapshot is corrupted when it is sent to another manager',
+    affected: [['29.1.0', '29.5.0']],
+    source: 'https://github.com/moby/moby/pull/52441',
+  },
+  INGRESS_RULES: {
+    message: 'published ports can stop working after a restart of the engine',
+    affected: [['28.0.0', '28.0.1']],
+    source: 'https://github.com/moby/moby/pull/49538',
+  },
+  SERVICE_DISCOVERY: {
+    message: 'the names of some services do not resolve',
+    affected: [['28.2.2', '28.3.0']],
+    source: 'https://github.com/moby/moby/issues/50129',
+  },
+  BRIDGE_DNS: {
+    message: 'the names of containers on bridge networks do not resolve',
+    affected: [['29.0.0', '29.0.1']],
+    source: 'https://github.com/moby/moby/pull/51515',
+  },
+  NETWORK_PLUGIN: {
+    message: 'a network plugin can crash the engine',
+    affected: [['29.0.0', '29.0.3']],
+    source: 'https://github.com/moby/moby/pull/51558',
+  },
+  STOPPING_TASKS: {
+    message: 'a stopping task loses its connections before its grace period ends',
+    affected: [['29.0.0', '29.1.5']],
+    source: 'https://github.com/moby/moby/pull/51843',
+  },
+  CACHED_IMAGE: {
+    message: 'a task is rejected if the registry refuses the pull, although its node has the image',
+    affected: [['29.6.0', '29.7.0']],
+    source: 'https://github.com/moby/moby/pull/53212',
+  },
+  ENCRYPTION_INDEX: {
+    message: 'encrypted overlay networks carry no traffic to engines without this fault',
+    affected: [
+      ['25.0.13', '25.0.15'],
+      ['28.2.2', '28.3.0'],
+      ['29.0.0', '29.2.1'],
+    ],
+    needsEncryption: true,
+    source: 'https://github.com/moby/moby/pull/51951',
+  },
+  NAMES_AFTER_FAILURE: {
+    message: 'service names can stop resolving after a short node failure',
+    affected: [['0', '29.8.0']],
+    source: 'https://github.com/moby/moby/pull/53142',
+  },
+  PEERS_AFTER_REJOIN: {
+    message: 'tasks can become unreachable after a node rejoins or a service is redeployed',
+    affected: [['0', '29.9.0']],
+    source: 'https://github.com/moby/moby/pull/53663',
+  },
+  PARTITION_RECOVERY: {
+    message: 'overlay networks may not recover from a partition after a manager was replaced',
+    affected: [['0', '29.10.0']],
+    source: 'https://github.com/moby/moby/pull/53715',
+  },
+  JOIN_ADDRESS: {
+    message: 'a promoted node reaches the other managers only through the manager that it first joined',
+    affected: [
+      ['0', '25.0.6'],
+      ['26.0.0', '26.1.4'],
+    ],
+    source: 'https://github.com/moby/moby/pull/47854',
+  },
 } as const satisfies Record<string, EngineFault>;
+export type EngineFaultName = keyof typeof engineFaults;
 
 /** An unparseable version is treated as newer. */
 const isBefore = (version: string, other: string): boolean =>
   /^\d/.test(version) && version.localeCompare(other, 'en', { numeric: true }) < 0;
 
-const getMajorVersion = (version: string): number => Number.parseInt(version, 10);
+export const hasEngineFault = (engineVersion: string, fault: EngineFaultName): boolean =>
+  engineFaults[fault].affected.some(
+    ([from, fixedIn]) => !isBefore(engineVersion, from) && isBefore(engineVersion, fixedIn),
+  );
 
-export const hasEngineFault = (engineVersion: string, fault: keyof typeof engineFaults): boolean => {
-  const [first, ...later] = engineFaults[fault].fixedIn;
-  const fixInSameMajor = later.find((version) => getMajorVersion(version) === getMajorVersion(engineVersion));
-  return isBefore(engineVersion, fixInSameMajor ?? first);
-};
+/** Lists the faults that one of these versions has, the worst first. */
+export const listEngineFaults = (versions: readonly string[], usesEncryption: boolean): EngineFaultName[] =>
+  (Object.keys(engineFaults) as EngineFaultName[]).filter(
+    (fault) =>
+      (usesEncryption || !('needsEncryption' in engineFaults[fault])) &&
+      versions.some((version) => hasEngineFault(version, fault)),
+  );
+
+export const formatFixedVersions = (fault: EngineFaultName): string =>
+  engineFaults[fault].affected.map(([, fixedIn]) => fixedIn).join(' and ');
 
 /** Skep requires 20.10, the first version with API 1.41, which the agent uses. */
 export const isEngineTooOld = (engineVersion: string): boolean => isBefore(engineVersion, '20.10.0');

@@ -49,7 +49,8 @@ export const nodeOrderFields = {
   ROLE: (node: NodeView) => node.role,
   STATE: (node: NodeView) => node.status.state,
   AVAILABILITY: (node: NodeView) => node.availability,
-  ENGINE_VERSION: (node: NodeView) => node.engineVersion,
+  // Keys are compared as text, so 29.10 follows 29.9 only if their numbers have the same length.
+  ENGINE_VERSION: (node: NodeView) => node.engineVersion.replace(/\d+/g, (digits) => digits.padStart(4, '0')),
   JOINED_AT: (node: NodeView) => node.joinedAt,
 } as const;
 export type NodeOrderField = keyof typeof nodeOrderFields;

@@ -46,6 +46,7 @@ import { detectContainerProblems } from './detect-containers.ts';
 import { detectDataProblems } from './detect-data.ts';
 import { type DeliveryTarget, detectFailingDeliveries } from './detect-deliveries.ts';
 import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
+import { detectEngineFaults } from './detect-engine-faults.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { createFlappingDetector } from './detect-flapping.ts';
 import { detectHostProblems } from './detect-hosts.ts';
@@ -242,6 +243,7 @@ export const createFindingCollector = (
         ...detectPinProblems(sources, cluster, operations, now),
         ...risks.detect(cluster),
         ...detectNodeCertificates(cluster, now),
+        ...detectEngineFaults(cluster, state),
       );
       const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
       const serviceFindings = await detectServiceProblems(
@@ -320,6 +322,13 @@ export const createFindingCollector = (
     if (!cluster || cluster.dissolvedAt) return false;
     if (kind === 'LOW_SPARE_CAPACITY' || kind === 'REPLICAS_ON_ONE_NODE')
       return cluster.readError !== null || !risks.hasResult(cluster.id);
+    if (kind === 'ENGINE_FAULTS' && cluster.readError) return true;
+    if (kind === 'ENGINES_INCOMPATIBLE')
+      return (
+        cluster.readError !== null ||
+        state.networks(cluster.id) === null ||
+        state.readAt(cluster.id).tasks === null
+      );
     if (kind === 'DATA_UNPROTECTED' && cluster.readError) return !protectsData(cluster);
     const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
     if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;

@@ -82,6 +82,8 @@ export const problemKinds = {
   AGENT_SILENT: 'The agent of a host is not connected.',
   NO_FAILOVER: 'The agent of a host lacks the address of a server that can take over.',
   AGENT_OUTDATED: 'Agents are older than the server.',
+  ENGINE_FAULTS: 'Nodes have a version of Docker Engine with serious known faults.',
+  ENGINES_INCOMPATIBLE: 'Nodes have versions of Docker Engine that cannot share an encrypted network in use.',
   HOST_QUARANTINED: 'Another machine may have the key of a host’s agent.',
   HOST_ORPHANED: 'The engine of a host still runs a node that its cluster has removed.',
   HOST_REJECTED: 'The server turned an agent away.',

@@ -130,7 +130,11 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
     expect(await isHealthy()).toBe(true);
     // A problem of the server is listed with any cluster, and a note does not change the exit code.
     for (const command of ['problems', `problems --cluster ${cluster}`])
-      expect(await skep(`${command} --quiet`)).toEqual({ code: 0, out: 'no-backup:backup\n', err: '' });
+      expect(await skep(`${command} --quiet`)).toEqual({
+        code: 0,
+        out: `no-backup:backup\nengine-faults:${cluster}\n`,
+        err: '',
+      });
 
     const client = connect(system.server.socketUrl, system.server.adminKey);
     const changes = subscribe(
