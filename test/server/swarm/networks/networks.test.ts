@@ -180,7 +180,7 @@ networks:
 `;
     const { state, warnings } = await perform('deployStack', {
       cluster,
-      name: 'shop',
+      stack: 'shop',
       files: [{ name: 'stack.yml', content }],
       resolveImage: 'NEVER',
       dryRun: true,

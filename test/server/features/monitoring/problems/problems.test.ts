@@ -129,12 +129,14 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
     await isOver(/^service:/);
     expect(await isHealthy()).toBe(true);
     // A problem of the server is listed with any cluster, and a note does not change the exit code.
-    for (const command of ['problems', `problems --cluster ${cluster}`])
-      expect(await skep(`${command} --quiet`)).toEqual({
+    for (const command of ['problems', `problems --cluster ${cluster}`]) {
+      const { code, out, err } = await skep(`${command} --quiet`);
+      expect({ code, ids: out.trimEnd().split('\n').sort(), err }).toEqual({
         code: 0,
-        out: `no-backup:backup\nengine-faults:${cluster}\n`,
+        ids: [`engine-faults:${cluster}`, 'no-backup:backup'],
         err: '',
       });
+    }
 
     const client = connect(system.server.socketUrl, system.server.adminKey);
     const changes = subscribe(
