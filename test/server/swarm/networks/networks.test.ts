@@ -187,12 +187,13 @@ networks:
     });
     expect(state).toBe('SUCCEEDED');
     const lines = warnings.map(({ code, message }: any) => `${code} ${message}`);
-    const reportsMtu = engines.kind === 'real';
+    // Simulated hosts have no subnet and no MTU.
+    const isReal = engines.kind === 'real';
     expect(lines.filter((line: string) => / shop_(?!web)/.test(line))).toEqual([
-      expect.stringMatching(/^SUBNET_OF_HOSTS stack.yml:6: shop_hosts: /),
+      ...(isReal ? [expect.stringMatching(/^SUBNET_OF_HOSTS stack.yml:6: shop_hosts: /)] : []),
       expect.stringMatching(/^KERNEL_(LACKS_ESP|ESP_UNKNOWN) stack.yml:4: shop_secure: /),
       expect.stringMatching(/^SUBNET_TAKEN stack.yml:5: shop_taken: .* of network app/),
-      ...(reportsMtu ? [expect.stringMatching(/^MTU_LOW stack.yml:7: shop_wide: .* driver_opts$/)] : []),
+      ...(isReal ? [expect.stringMatching(/^MTU_LOW stack.yml:7: shop_wide: .* driver_opts$/)] : []),
     ]);
   });
 
