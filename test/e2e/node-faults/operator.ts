@@ -105,12 +105,20 @@ const runSkep: Action = async ({ swarm, command }) => {
   }
 };
 
+const restartIfPortsAreOpen: Action = async (context) => {
+  const { swarm, text, command } = context;
+  const hosts = findHosts(swarm, text.split('restart Docker on')[1] ?? '');
+  if ((await runOnWorkstation(swarm, command)).code === 0)
+    await restartEngine({ ...context, hosts, command: 'true' });
+};
+
 /**
  * The first pattern that matches "TEXT: COMMAND" wins. A repair in words comes before its command, which would only
  * test again, so the problem has to end by itself.
  */
 const actions: readonly (readonly [RegExp, Action])[] = [
   [/^Open \d+\//, openPorts],
+  [/^Test the ports .* If they are open, restart Docker on /, restartIfPortsAreOpen],
   [/^Raise the MTU /, raiseMtu],
   [/^Start (manager|worker\d)\b/, onEachHost((host) => host.start())],
   [/ systemctl restart docker$/, restartEngine],

@@ -158,6 +158,13 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
         next: host ? testPortsStep(member) : nextStep(`Check the network of ${name}, and its port 2377`),
       };
     case 'NO_HEARTBEAT':
+      // A node that registers just as its old heartbeat expires stays Down, although its session works.
+      return {
+        next: viewStep(
+          `Test the ports between ${name} and the other hosts. If they are open, restart Docker on ${name}`,
+          skep.preflight([name]),
+        ),
+      };
     case 'DATA_PATH_BLOCKED':
     case 'GOSSIP_BROKEN':
     case 'PATH_MTU_LOW':
