@@ -81,7 +81,7 @@ describe('a routine probe', () => {
     requiredMtu: 1_500,
     isSmall: true,
     allowsShortcut: true,
-  } as DataPathLink;
+  } as unknown as DataPathLink;
   const { signal } = new AbortController();
   /** @param countReceived returns how much a burst raises the receiver's counter. */
   const createChecker = (countReceived: (count: number) => number) => {

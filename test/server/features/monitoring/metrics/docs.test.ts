@@ -15,7 +15,7 @@ const read = (path: string): string =>
 const none = () => [];
 const { families, scrape } = createMetrics({
   counts: createMetricRecorders(),
-  clusters: { list: none, onForgotten: () => undefined },
+  clusters: { list: none, onForgotten: () => undefined, getUnrecordedSince: () => null },
   hosts: { list: none },
   declarations: { list: none },
   operations: { listOpen: none },
