@@ -106,6 +106,7 @@ describe('snippets', () => {
   /** Typed by those who run the tests, and by the machine that does. */
   const typedOutside = [
     'CONTRIBUTING.md ## Set up',
+    'docs/development/reference-swarm.md ## Faults and false alarms',
     'docs/development/testing.md ## The life of machines',
     'docs/development/testing.md ## The life of a volume',
     // packages/systemd.long.real.test.ts packs elsewhere.
@@ -196,6 +197,8 @@ describe('names in the documents', () => {
       [
         ...source,
         'test/e2e/health/engine-reports.long.real.test.ts',
+        'test/e2e/node-faults/false-alarms.long.real.test.ts',
+        'test/e2e/node-faults/game.long.real.test.ts',
         'test/e2e/volumes/volumes.slow.test.ts',
         'test/suites.config.ts',
         'test/support/booted-machine.ts',
