@@ -321,8 +321,8 @@ export const corePromises: readonly ProductPromise[] = [
         name: 'a list that cannot be read now says so, of each node and of the cluster, and never shrinks',
         broken: {
           file: 'server/swarm/nodes/schema/node.ts',
-          find: 'clusters.find(clusterId)?.readError != null,',
-          replace: 'clusters.find(clusterId) === null,',
+          find: 'return cluster !== null && isStale(cluster);',
+          replace: 'return cluster === null;',
         },
       },
       {
