@@ -35,6 +35,12 @@ export const startOverlaySwarm = async (options: Partial<Parameters<typeof start
     );
   };
 
+  const waitForTasks = (count: number): Promise<unknown> =>
+    until(async () => {
+      const { nodes } = await system.graphql('{ nodes { edges { node { runningTaskCount } } } }');
+      return nodes.edges.every(({ node }: any) => node.runningTaskCount === count);
+    }, `every node runs ${count} tasks`);
+
   return {
     system,
     overlay,
@@ -51,10 +57,11 @@ export const startOverlaySwarm = async (options: Partial<Parameters<typeof start
         Mode: { Global: {} },
         TaskTemplate: { ContainerSpec: { Image: 'bb:1' }, Networks: [{ Target: network.Id }] },
       });
-      await until(async () => {
-        const { nodes } = await system.graphql('{ nodes { edges { node { runningTaskCount } } } }');
-        return nodes.edges.every(({ node }: any) => node.runningTaskCount === 1);
-      }, 'every node runs a task');
+      await waitForTasks(1);
+    },
+    undeploy: async (): Promise<void> => {
+      await callDocker(manager, 'DELETE', '/services/web');
+      await waitForTasks(0);
     },
     /** `from` and `to` are names. Returns a function that removes the rule. */
     drop: ({ from, to, ...rest }: DropRule): (() => void) => {

@@ -50,17 +50,26 @@ export type ListNetworks = (path: Path) => readonly string[] | null;
 /** A path stays in use between two tasks of a service that keeps restarting. */
 const usageLifetimeMs = 60_000;
 
+/** A path that comes into use may have just been repaired, so it stays unused until it has been tested again. */
+const retestGraceMs = 30_000;
+
 /** Returns a function to call for each assessment of one cluster. The tasks are read only if a path is broken. */
-export const createUsageTracker = (state: SwarmState) => {
+export const createUsageTracker = (state: SwarmState, requestRetest: (path: Path) => void) => {
   const lastUsage = new Map<string, { networks: readonly string[]; atMs: number }>();
+  const lastUnusedAtMs = new Map<string, number>();
   return (clusterId: string, nowMs: number): ListNetworks => {
     for (const [key, { atMs }] of lastUsage) if (nowMs - atMs >= usageLifetimeMs) lastUsage.delete(key);
+    for (const [key, atMs] of lastUnusedAtMs) if (nowMs - atMs >= retestGraceMs) lastUnusedAtMs.delete(key);
     let attached: AttachedNetwork[] | null | undefined;
     return ({ from, to }) => {
       if (attached === undefined) attached = listAttachedNetworks(state, clusterId);
       const networks = attached && listNetworksBetween(attached, from, to);
-      if (networks?.length) lastUsage.set(`${from} ${to}`, { networks, atMs: nowMs });
-      return lastUsage.get(`${from} ${to}`)?.networks ?? networks;
+      const key = `${from} ${to}`;
+      if (networks?.length) lastUsage.set(key, { networks, atMs: nowMs });
+      const recent = lastUsage.get(key)?.networks ?? networks;
+      if (recent?.length === 0) lastUnusedAtMs.set(key, nowMs);
+      else if (lastUnusedAtMs.has(key)) requestRetest({ from, to });
+      return lastUnusedAtMs.has(key) ? [] : recent;
     };
   };
 };

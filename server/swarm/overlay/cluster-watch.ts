@@ -34,7 +34,6 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
   const tables = createTableChecks(deps);
   let trackGossip = createGossipTracker(hosts);
   let assessment: NetworkAssessment | null = null;
-  const trackUsage = createUsageTracker(state);
 
   const prober = createProber(deps, (fault) => {
     const paths = assessment?.[fault.kind === 'BLOCKED' ? 'DATA_PATH_BLOCKED' : 'PATH_MTU_LOW'].paths ?? [];
@@ -44,6 +43,9 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
 
   const getNodeId = (hostId: string): string => hosts.find(hostId)?.membership?.nodeId ?? '';
   const getHostId = (nodeId: string): string => hosts.findByMember(nodeId)?.id ?? '';
+  const trackUsage = createUsageTracker(state, ({ from, to }) =>
+    prober.requestRetest(getHostId(from), getHostId(to)),
+  );
 
   /** Only a fault that is tested again may impair a node, because nothing else would end it. */
   const isRetested = ({ from, to, isGuessed }: DataPathFault): boolean =>

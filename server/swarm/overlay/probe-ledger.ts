@@ -68,6 +68,13 @@ export const createProbeLedger = () => {
   return {
     areConnected,
     hasWorked: (address: string): boolean => workingAddresses.has(address),
+    /** Makes the stored losses of a direction due for a retest. */
+    requestRetest: (from: string, to: string): void => {
+      for (const kind of faultKinds) {
+        const key = toFaultKey({ from, to, kind });
+        if (!suspects.has(key)) testedAtMs.delete(key);
+      }
+    },
     /** Drops old passes, and the unconfirmed losses of hosts that can no longer be probed. */
     prune: (faults: readonly DataPathFault[], canProbe: (hostId: string) => boolean, nowMs: number): void => {
       for (const [key, atMs] of passedAtMs) if (nowMs - atMs > passLifetimeMs) passedAtMs.delete(key);

@@ -94,6 +94,7 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
 
   return {
     areConnected: ledger.areConnected,
+    requestRetest: ledger.requestRetest,
     run: async (
       cluster: Cluster,
       members: readonly OverlayMember[],

@@ -13,6 +13,7 @@ import { formatSortedNames } from '../../../platform/format-names.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { readOverlayMtu } from '../../../swarm/networks/mtu.ts';
 import { listAttachedNetworks } from '../../../swarm/overlay/attachments.ts';
+import { isGossipPortOpen } from '../../../swarm/overlay/gossip-port.ts';
 import {
   canReadOverlayState,
   hasNodeAddress,
@@ -29,7 +30,7 @@ import type { MaintenanceDeps } from './deps.ts';
  * was inconclusive.
  */
 export type NetworkResult = {
-  kind: 'gossip' | 'port' | 'mtu' | 'tasks';
+  kind: 'gossip' | 'gossipPort' | 'port' | 'mtu' | 'tasks';
   key: string;
   isWorking: boolean | null;
   from: string;
@@ -98,7 +99,7 @@ const toPathResults = (link: CheckedDataPath, from: OverlayMember, to: OverlayMe
   return [toResult('port', from, to, isOpen, reason), toResult('mtu', from, to, isWide, reason)];
 };
 
-/** Tests both directions between the node and each peer, with full-size packets. */
+/** Tests both directions between the node and each peer, with full-size packets and on 7946/tcp. */
 export const testDataPaths = async (
   deps: MaintenanceDeps,
   run: Run,
@@ -123,10 +124,20 @@ export const testDataPaths = async (
   if (pairs.length === 0) return [];
   const requiredMtu = await readOverlayMtu(deps, cluster.id);
   const links = pairs.map(([from, to]) => toDataPathLink(cluster, from.end, to.end, requiredMtu));
-  const checked = await deps.dataPaths.measure(links, run);
+  const [checked, gossipPorts] = await Promise.all([
+    deps.dataPaths.measure(links, run),
+    Promise.all(links.map((link) => isGossipPortOpen(deps.commands, link))),
+  ]);
   return pairs.flatMap(([from, to], index) => {
     const link = checked[index];
-    return link ? toPathResults(link, from.member, to.member) : [];
+    const gossipPort = toResult(
+      'gossipPort',
+      from.member,
+      to.member,
+      gossipPorts[index] ?? null,
+      'an agent did not respond',
+    );
+    return link ? [...toPathResults(link, from.member, to.member), gossipPort] : [];
   });
 };
 
@@ -182,6 +193,8 @@ export const explainResults = (
   const ports = `every node must reach every other on ${formatOverlayPorts(port)}`;
   if (ofKind('port').length > 0)
     return `the traffic of overlay networks is blocked ${formatDirections(ofKind('port'))}; ${ports}`;
+  if (ofKind('gossipPort').length > 0)
+    return `7946/tcp is blocked ${formatDirections(ofKind('gossipPort'))}; ${ports}`;
   if (ofKind('gossip').length > 0)
     return `gossip does not work yet ${formatDirections(ofKind('gossip'))}, which can take a minute; ${ports}`;
   if (ofKind('mtu').length > 0)

@@ -35,16 +35,15 @@ export type Rejection = RejectedTask & {
 export type NodeRejections = Map<string, Rejection>;
 
 /** The node lacks something that only some services need. */
-const requirementPattern = /invalid mount config|platform|volume|plugin/i;
+const requirementPattern = /mount|platform|exec format|volume|plugin|device driver|already allocated/i;
 
 /** Whether the node may be why the task did not start. A full disk has its own watcher. */
 export const isRejection = (task: Task): boolean => {
   const error = task.error?.trim();
   if (!error || !hasFailed(task)) return false;
-  const isUnstarted = task.state === 'REJECTED' || error.startsWith('starting container failed');
-  if (isUnstarted && findNodeError(error)) return true;
-  if (task.state !== 'REJECTED') return false;
-  return isPullError(error) || !(isKnownTaskError(error) || requirementPattern.test(error));
+  if (task.state !== 'REJECTED' && !error.startsWith('starting container failed')) return false;
+  if (findNodeError(error) || isPullError(error)) return true;
+  return !(isKnownTaskError(error) || requirementPattern.test(error));
 };
 
 const hasStarted = ({ state, startedAt, error }: Task): boolean =>

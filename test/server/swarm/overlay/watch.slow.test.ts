@@ -38,9 +38,25 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
     swarm.overlay.mtus.clear();
   });
 
+  it('raises no alarm for a port that is opened just before a service uses it', async () => {
+    const { system } = swarm;
+    const reopen = swarm.drop({ to: 'n2', port: 4_789 });
+    const listSeverities = async (): Promise<string[]> =>
+      (await system.graphql('{ problems { kind severity } }')).problems.flatMap(({ kind, severity }: any) =>
+        kind === 'DATA_PATH_BLOCKED' ? severity : [],
+      );
+    await until(async () => (await listSeverities()).includes('NOTE'), 'the port is a note', 60_000);
+    reopen();
+    await swarm.deploy();
+    await until(async () => (await listSeverities()).length === 0, 'the note has ended', 60_000);
+    expect((await swarm.problems.history()).filter(({ severity }) => severity !== 'NOTE')).toEqual([]);
+    await swarm.undeploy();
+  });
+
   it('notes a blocked port, impairs its node once a service uses it, and ends both by itself', async () => {
     const { system, problems } = swarm;
     const { eventCursor: after } = await system.graphql('{ eventCursor }');
+    const earlierCount = (await problems.history()).length;
     const reopen = swarm.drop({ to: 'n3', port: 4_789 });
     await until(
       async () => {
@@ -84,9 +100,9 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
       ['n3', 'IMPAIRED'],
       ['n3', 'HEALTHY'],
     ]);
-    const history = (await problems.history()).filter(
-      ({ id, change }) => id === problem.id && change !== 'UPDATED',
-    );
+    const history = (await problems.history())
+      .slice(earlierCount)
+      .filter(({ id, change }) => id === problem.id && change !== 'UPDATED');
     expect(history.map(({ change }) => change)).toEqual(['ADDED', 'REMOVED']);
   });
 

@@ -50,7 +50,7 @@ describe.skipIf(engines.kind === 'real')('a maintenance and the overlay network'
       { to: 'n2', port: 4_789 },
       'the traffic of overlay networks is blocked from n1, n3 to n2; every node must reach every other on 7946/tcp, 7946/udp and 4789/udp',
     ],
-    [{ from: 'n2', port: 7_946 }, 'gossip does not work yet'],
+    [{ from: 'n2', port: 7_946 }, '7946/tcp is blocked from n2 to n1, n3'],
     [{ from: 'n2', aboveBytes: 1_400 }, 'large packets of overlay networks are lost from n2 to n1, n3'],
   ])('keeps a node drained that returns with %j', async (rule, text) => {
     const id = await roll(['n2'], () => swarm.drop(rule));

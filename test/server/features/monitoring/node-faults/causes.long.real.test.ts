@@ -1,4 +1,4 @@
-// Real engines reject tasks for three faults of a node. Skep names each, and its step ends it.
+// Real engines reject tasks for four faults of a node. Skep names each, and its step ends it.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { callDocker } from '../../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../../support/engines.ts';
@@ -72,6 +72,22 @@ describe.runIf(engines.kind === 'real')(
       expect(problem.cause).toContain('a leftover VXLAN interface');
       await followStep(problem);
       await expectTaskToStart('connected', { Networks });
+    });
+
+    it('has lost its gateway bridge, so that containers are created but do not start', async () => {
+      await callDocker(lab.manager.host, 'POST', '/networks/create', { Name: 'front', Driver: 'overlay' });
+      const Networks = [{ Target: 'front' }];
+      await expectTaskToStart('first', { Networks });
+      await runOnWorker('ip link delete docker_gwbridge');
+      for (const name of ['api', 'web'])
+        await lab.createGlobal(name, { template: { Networks, RestartPolicy } });
+      const problem = await waitForFault();
+      expect(problem.cause).toContain('docker_gwbridge');
+      expect(problem.nextStep.text).toContain('Docker restarts there');
+      await lab.worker.host.stop();
+      await lab.worker.host.start();
+      await lab.waitForRecovery();
+      await expectTaskToStart('bridged', { Networks });
     });
 
     it('has a read-only folder', async () => {

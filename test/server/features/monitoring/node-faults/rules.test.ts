@@ -67,7 +67,10 @@ describe('rejected tasks', () => {
     ['rejected', 'mkdir /var/lib/docker/overlay2/x: no space left on device', false],
     ['failed', 'task: non-zero exit (1)', false],
     ['failed', `task: non-zero exit (137): dockerexec: unhealthy container: ${vxlan}`, false],
-    ['failed', 'starting container failed: mkdir /srv/data: read-only file system', false],
+    ['failed', 'starting container failed: adding interface veth1 to bridge docker_gwbridge failed', true],
+    ['failed', 'starting container failed: error mounting "/srv/data": read-only file system', false],
+    ['failed', 'starting container failed: Bind for 0.0.0.0:80 failed: port is already allocated', false],
+    ['failed', 'starting container failed: exec: "run": executable file not found in $PATH', false],
   ])('a task that is %s with "%s" may be the fault of its node: %s', (state, error, expected) => {
     expect(isRejection(buildTask(state, 0, { error }))).toBe(expected);
   });
