@@ -35,11 +35,14 @@ export const startOverlaySwarm = async (options: Partial<Parameters<typeof start
     );
   };
 
-  const waitForTasks = (count: number): Promise<unknown> =>
+  const waitForTasks = (names: readonly string[], count: number): Promise<unknown> =>
     until(async () => {
-      const { nodes } = await system.graphql('{ nodes { edges { node { runningTaskCount } } } }');
-      return nodes.edges.every(({ node }: any) => node.runningTaskCount === count);
-    }, `every node runs ${count} tasks`);
+      const { nodes } = await system.graphql('{ nodes { edges { node { hostname runningTaskCount } } } }');
+      return nodes.edges.every(
+        ({ node }: any) => !names.includes(node.hostname) || node.runningTaskCount === count,
+      );
+    }, `${names} run ${count} tasks each`);
+  const allNames = system.members.map((_, index) => `n${index + 1}`);
 
   return {
     system,
@@ -51,17 +54,18 @@ export const startOverlaySwarm = async (options: Partial<Parameters<typeof start
     getMember,
     getAddress,
     readCauses,
+    waitForTasks,
     deploy: async (): Promise<void> => {
       await callDocker(manager, 'POST', '/services/create', {
         Name: 'web',
         Mode: { Global: {} },
         TaskTemplate: { ContainerSpec: { Image: 'bb:1' }, Networks: [{ Target: network.Id }] },
       });
-      await waitForTasks(1);
+      await waitForTasks(allNames, 1);
     },
     undeploy: async (): Promise<void> => {
       await callDocker(manager, 'DELETE', '/services/web');
-      await waitForTasks(0);
+      await waitForTasks(allNames, 0);
     },
     /** `from` and `to` are names. Returns a function that removes the rule. */
     drop: ({ from, to, ...rest }: DropRule): (() => void) => {

@@ -356,7 +356,7 @@ export const getTaskCause = (task: Task, context: TaskContext): Cause | null => 
       error,
     ]);
   }
-  const text = error.replace(/^starting container failed: /, '');
+  const text = error.replace(/^starting container failed: (?:container [0-9a-f]{64}: )?/, '');
   return {
     summary: summarizeEngineMessage(text),
     text,

@@ -279,7 +279,12 @@ export const createFindingCollector = (
       addReplacementFindings(sources, addJoinFindings(sources, refined)),
     );
     const withSyncs = addSyncFindings(sources, followed, operations, withReplacements);
-    const all = detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
+    const all = detectFlapping(
+      network.addFindings(withSyncs, operations, now),
+      clusters.list(),
+      operations,
+      now,
+    );
     return refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));
   };
 

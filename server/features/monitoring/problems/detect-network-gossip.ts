@@ -61,7 +61,10 @@ export const detectBrokenGossip = (
   const paths = allPaths.filter(
     ({ from, to, detail }) => !isLasting || detail.isLasting || blamedIds.has(from) || blamedIds.has(to),
   );
-  const { base, isUsed, usage, blamed, between, toTestStep } = summarizePaths(context, { paths, blamedIds });
+  const { base, isUsed, idleSeverity, usage, blamed, between, toTestStep } = summarizePaths(context, {
+    paths,
+    blamedIds,
+  });
   const blocked = paths.filter(({ detail }) => detail.isPortBlocked);
   const reason =
     blocked.length > 0
@@ -74,7 +77,7 @@ export const detectBrokenGossip = (
     {
       ...base,
       kind: 'GOSSIP_BROKEN',
-      severity: isUsed ? 'ERROR' : 'NOTE',
+      severity: isUsed ? 'ERROR' : idleSeverity,
       what: `overlay networks of ${cluster.name} do not ${blamed ? `reach ${blamed}` : `work ${between}`}`,
       cause: `${reason}${usage}`,
       next: toTestStep(

@@ -24,19 +24,22 @@ const detectBlockedPaths = (
 ): DetectedProblem[] => {
   const [first] = group.paths;
   if (!first) return [];
-  const { base, usage, blamed, between, directions, toTestStep } = summarizePaths(context, group);
+  const { base, idleSeverity, usage, blamed, between, directions, toTestStep } = summarizePaths(
+    context,
+    group,
+  );
   const [port, allPorts] = [`${first.detail.port}/udp`, formatOverlayPorts(first.detail.port)];
   return [
     {
       ...base,
       kind: 'DATA_PATH_BLOCKED',
-      severity: isHarmful(group) ? 'ERROR' : 'NOTE',
+      severity: isHarmful(group) ? 'ERROR' : idleSeverity,
       what: `overlay networks of ${context.cluster.name} lose ${blamed ? `the traffic of ${blamed}` : `all traffic ${between}`}`,
       cause: `${port} is blocked ${directions}${isGossipBroken ? ', and gossip on port 7946 fails too' : ''}${explainGuess(group) || usage}`,
       next: toTestStep(
         isGossipBroken
           ? `Open ${allPorts} in both directions ${between}, and for every other node. Then test the ports`
-          : `Open ${port} ${directions}, in the firewalls of these hosts and between them. Every node must reach every other on ${allPorts}. Then test the ports`,
+          : `Open ${port} ${directions}, in the firewalls of these hosts and between them. Every node must reach every other on ${allPorts}. Check 7946/udp yourself, because Skep cannot test it. Then test the ports`,
       ),
     },
   ];
@@ -48,7 +51,10 @@ const detectNarrowPaths = (context: NetworkContext, group: PathGroup<DataPathFau
     .sort((a, b) => a.mtu - b.mtu);
   if (!narrowest) return [];
   const { mtu, requiredMtu } = narrowest;
-  const { base, usage, blamed, between, directions, toTestStep } = summarizePaths(context, group);
+  const { base, idleSeverity, usage, blamed, between, directions, toTestStep } = summarizePaths(
+    context,
+    group,
+  );
   const names = group.paths.flatMap(({ networks }) => networks ?? []);
   const networks =
     names.length > 0
@@ -58,11 +64,11 @@ const detectNarrowPaths = (context: NetworkContext, group: PathGroup<DataPathFau
     {
       ...base,
       kind: 'PATH_MTU_LOW',
-      severity: isHarmful(group) ? 'WARNING' : 'NOTE',
+      severity: isHarmful(group) ? 'WARNING' : idleSeverity,
       what: `overlay networks of ${context.cluster.name} lose large packets ${blamed ? `of ${blamed}` : between}`,
       cause: `they send packets of ${requiredMtu} bytes, but the MTU is ${mtu} ${directions}, so large requests and responses hang${explainGuess(group) || usage}`,
       next: toTestStep(
-        `Raise the MTU ${between} to ${requiredMtu}, or create ${networks} again with --opt ${mtuOption}=${quoteForShell(mtu)}. Then test the path`,
+        `Raise the MTU ${between} to ${requiredMtu}, or limit ${networks} to ${mtu}: create each network that exceeds it again with --opt ${mtuOption}=${quoteForShell(mtu)}. Then test the path`,
       ),
     },
   ];

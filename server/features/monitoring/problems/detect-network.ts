@@ -1,7 +1,9 @@
 // Runs the detectors of a swarm's network, and links the problems of nodes and services to them.
 
+import type { Operation } from '../../../operations/operation.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
+import { mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
 import type { NetworkWatcher } from '../../../swarm/overlay/watch.ts';
 import { createAddressUsageCache } from '../../../swarm/services/full-subnet.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
@@ -29,13 +31,14 @@ export const createNetworkDetector = ({ clusters, hosts, state, networkWatcher }
   const addMovedManagers = createManagerAddressDetector(hosts);
   const getAddressUsage = createAddressUsageCache(state, clusters);
 
-  const detectBrokenPaths = (cluster: Cluster): DetectedProblem[] => {
+  const detectBrokenPaths = (cluster: Cluster, operations: readonly Operation[]): DetectedProblem[] => {
     const assessment = networkWatcher.getAssessment(cluster.id);
     if (!assessment) return [];
-    const paths = detectDataPathProblems({ cluster, hosts }, assessment);
+    const context = { cluster, hosts, inMaintenance: mapNodesInMaintenance(operations) };
+    const paths = detectDataPathProblems(context, assessment);
     // The problem of the blocked port then names all ports.
     const cover = isGossipAlsoBroken(assessment) && paths.find(({ severity }) => severity === 'ERROR');
-    const gossip = detectBrokenGossip({ cluster, hosts }, assessment.GOSSIP_BROKEN, state);
+    const gossip = detectBrokenGossip(context, assessment.GOSSIP_BROKEN, state);
     return [
       ...paths,
       ...gossip.map((finding) => ({ ...finding, coveredBy: cover ? getProblemId(cover) : null })),
@@ -44,14 +47,18 @@ export const createNetworkDetector = ({ clusters, hosts, state, networkWatcher }
 
   return {
     /** Returns the findings of all other detectors, with those of the network. */
-    addFindings: (others: readonly DetectedProblem[], now: Date): DetectedProblem[] => {
+    addFindings: (
+      others: readonly DetectedProblem[],
+      operations: readonly Operation[],
+      now: Date,
+    ): DetectedProblem[] => {
       const findings: DetectedProblem[] = [];
       const causes = new Map<string, string>();
       const live = clusters.list().filter(({ dissolvedAt }) => !dissolvedAt);
       for (const cluster of live) {
         if (cluster.readError) continue;
         const subnets = detectFullSubnets(cluster, getAddressUsage(cluster), now);
-        findings.push(...detectBrokenPaths(cluster), ...subnets.findings);
+        findings.push(...detectBrokenPaths(cluster, operations), ...subnets.findings);
         for (const [serviceId, problemId] of subnets.causes) causes.set(serviceId, problemId);
       }
       const linked = others.map((finding) => {

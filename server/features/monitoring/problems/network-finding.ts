@@ -1,6 +1,7 @@
 // The parts that the problems of a cluster's overlay network have in common.
 import { formatDirections } from '../../../hosts/format-directions.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
+import type { Operation } from '../../../operations/operation.ts';
 import { formatSortedNames } from '../../../platform/format-names.ts';
 import { type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
@@ -8,7 +9,11 @@ import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { isPathUsed, type PathGroup } from '../../../swarm/overlay/assess-network.ts';
 import { mapPeers } from '../../../swarm/overlay/blame.ts';
 
-export type NetworkContext = { cluster: Cluster; hosts: Pick<Hosts, 'findByMember'> };
+export type NetworkContext = {
+  cluster: Cluster;
+  hosts: Pick<Hosts, 'findByMember'>;
+  inMaintenance: ReadonlyMap<string, Operation>;
+};
 
 export const getNodeName = ({ cluster, hosts }: NetworkContext, id: string): string =>
   hosts.findByMember(id)?.name ?? cluster.nodes.get(id)?.hostname ?? id;
@@ -29,6 +34,15 @@ const listSuspectIds = (
   return [...ids];
 };
 
+/** Lists the nodes whose maintenance waits, because one of their paths has broken since it began. */
+const listHeldIds = ({ inMaintenance }: NetworkContext, { paths }: PathGroup<unknown>): string[] =>
+  paths.flatMap(({ from, to, sinceMs }) =>
+    [from, to].filter((id) => {
+      const operation = inMaintenance.get(id);
+      return operation?.traits?.outOfService?.isSequential && operation.startedAt.getTime() < sinceMs;
+    }),
+  );
+
 export const summarizePaths = (context: NetworkContext, group: PathGroup<unknown>) => {
   const { cluster } = context;
   const { paths, blamedIds } = group;
@@ -37,6 +51,11 @@ export const summarizePaths = (context: NetworkContext, group: PathGroup<unknown
   const suspects = suspectIds.map(getName).sort();
   const others = paths.flatMap(({ from, to }) => [from, to]).filter((id) => !suspectIds.includes(id));
   const isUsed = paths.some(isPathUsed);
+  const held = listHeldIds(context, group).map(getName);
+  const idleUsage =
+    held.length > 0
+      ? `. The maintenance of ${formatSortedNames(held)} waits for these paths`
+      : '. No service uses these paths at the moment';
   return {
     base: {
       clusterId: cluster.id,
@@ -47,8 +66,10 @@ export const summarizePaths = (context: NetworkContext, group: PathGroup<unknown
       graceMs: 0,
     },
     isUsed,
+    /** The severity while no service suffers. */
+    idleSeverity: held.length > 0 ? ('WARNING' as const) : ('NOTE' as const),
     /** A sentence to append to the cause. */
-    usage: isUsed ? '' : '. No service uses these paths at the moment',
+    usage: isUsed ? '' : idleUsage,
     /** Null if the evidence points to no node. */
     blamed: suspectIds.every((id) => blamedIds.has(id)) ? formatSortedNames(suspects) : null,
     between: `between ${formatSortedNames(suspects)} and ${others.length > 0 ? formatSortedNames(others.map(getName)) : 'other nodes'}`,

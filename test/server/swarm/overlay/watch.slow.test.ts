@@ -80,7 +80,7 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
       severity: 'ERROR',
       what: 'overlay networks of test lose the traffic of n3',
       nextStep: {
-        text: 'Open 4789/udp from n1, n2 to n3, in the firewalls of these hosts and between them. Every node must reach every other on 7946/tcp, 7946/udp and 4789/udp. Then test the ports',
+        text: 'Open 4789/udp from n1, n2 to n3, in the firewalls of these hosts and between them. Every node must reach every other on 7946/tcp, 7946/udp and 4789/udp. Check 7946/udp yourself, because Skep cannot test it. Then test the ports',
         command: 'skep preflight --cluster test n3',
       },
     });
@@ -124,7 +124,7 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
     expect(await swarm.problems.waitFor('PATH_MTU_LOW')).toMatchObject({
       cause: expect.stringContaining('packets of 1500 bytes, but the MTU is 1420 from n2 to n1, n3'),
       nextStep: {
-        text: 'Raise the MTU between n2 and n1, n3 to 1500, or create the network back again with --opt com.docker.network.driver.mtu=1420. Then test the path',
+        text: 'Raise the MTU between n2 and n1, n3 to 1500, or limit the network back to 1420: create each network that exceeds it again with --opt com.docker.network.driver.mtu=1420. Then test the path',
       },
     });
     reopen();
@@ -149,5 +149,30 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
     await waitForCauses({});
     await problems.waitForNone();
     expect(swarm.overlay.verboseInspectCount).toBe(0);
+  });
+
+  it('warns of a port that holds up a maintenance, although the drained node runs no task', async () => {
+    const { id } = await swarm.perform('rollMaintenance', {
+      cluster: swarm.cluster,
+      nodes: ['n3'],
+      waitSeconds: 0,
+    });
+    await swarm.waitForTasks(['n3'], 0);
+    const reopen = swarm.drop({ to: 'n3', port: 4_789 });
+    await until(
+      async () => {
+        expect(await swarm.problems.find('DATA_PATH_BLOCKED')).toMatchObject({
+          severity: 'WARNING',
+          cause: '4789/udp is blocked from n1, n2 to n3. The maintenance of n3 waits for these paths',
+        });
+        return true;
+      },
+      'the port is a warning',
+      60_000,
+    );
+    reopen();
+    await swarm.perform('proceedMaintenance', { operation: id });
+    await swarm.waitForTasks(['n3'], 1);
+    await swarm.problems.waitForNone();
   });
 });

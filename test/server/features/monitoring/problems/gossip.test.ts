@@ -42,7 +42,9 @@ const createObserver = () => {
       second * 1_000,
     );
     blamedIds = group.blamedIds;
-    const findings = detectBrokenGossip({ cluster, hosts }, group, { service: () => null });
+    const findings = detectBrokenGossip({ cluster, hosts, inMaintenance: new Map() }, group, {
+      service: () => null,
+    });
     return findings.find(({ graceMs }) => graceMs === 0)?.what;
   };
 };
