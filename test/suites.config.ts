@@ -85,7 +85,7 @@ export const suiteDescriptions: Readonly<Record<string, string>> = {
   slow: 'the .slow files and the contract tests, on simulated engines; part of CI',
   real: 'the .real files, on the oldest and newest engine; part of CI',
   promises: 'the first test of each promise whose file is long; part of CI',
-  long: 'the .long files, on simulated engines; CI runs one of 20 shards, such as --shard=3/20',
+  long: 'the .long files, on simulated engines; CI runs one of 40 shards, such as --shard=3/40',
   'long-real': 'the .long.real files, on the oldest engine; weekly',
   mesh: 'reboots three managers behind HAProxy, in qemu; weekly',
   faults: 'breaks the ports, disks, engines and more of the reference swarm, one at a time; weekly',
