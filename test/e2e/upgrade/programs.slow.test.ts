@@ -190,10 +190,13 @@ describe.each(releases)('agents and skep of %s with the current server', (name) 
     expect(await labelsOfWorker()).toEqual({ zone: 'a', agent: 'new' });
   });
 
-  it('allows no more with the current agent than the last release did with the same setting', async () => {
+  it('allows only the listed reads beyond what the last release did with the same setting', async () => {
     const { host } = await system.graphql('query($id: ID!) { host(id: $id) { allow } }', {
       id: at(system.members, 0).hostId,
     });
-    expect(host.allow).toEqual(readRecordedField(newestRelease, 'hosts').edges[0].node.allow);
+    // Each exception only reads, belongs to a group that the setting allowed, and is named in the changelog.
+    const addedReads = ['ReadOverlayState'];
+    const released = readRecordedField(newestRelease, 'hosts').edges[0].node.allow;
+    expect(host.allow).toEqual([...new Set([...released, ...addedReads])].sort());
   });
 });
