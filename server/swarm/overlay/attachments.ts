@@ -50,7 +50,7 @@ export type ListNetworks = (path: Path) => readonly string[] | null;
 /** A path stays in use between two tasks of a service that keeps restarting. */
 const usageLifetimeMs = 60_000;
 
-/** A path that comes into use may have just been repaired, so it stays unused until it has been tested again. */
+/** A path that comes into use may have just been repaired, so it counts as unused for this long while it is retested. */
 const retestGraceMs = 30_000;
 
 /** Returns a function to call for each assessment of one cluster. The tasks are read only if a path is broken. */

@@ -35,7 +35,8 @@ export type Rejection = RejectedTask & {
 export type NodeRejections = Map<string, Rejection>;
 
 /** The node lacks something that only some services need. */
-const requirementPattern = /mount|platform|exec format|volume|plugin|device driver|already allocated/i;
+const requirementPattern =
+  /invalid mount config|error mounting|platform|exec format|volume|plugin|device driver|already allocated/i;
 
 /** Whether the node may be why the task did not start. A full disk has its own watcher. */
 export const isRejection = (task: Task): boolean => {

@@ -58,6 +58,7 @@ describe('rejected tasks', () => {
     ['rejected', readOnly, true],
     ['rejected', unknown, true],
     ['rejected', noImage, true],
+    ['rejected', 'error creating overlay mount to /var/lib/docker/overlay2/x/merged: invalid argument', true],
     ['rejected', 'invalid mount config for type "bind": bind source path does not exist: /srv', false],
     ['rejected', 'image with reference app:1 was found but does not match the specified platform', false],
     ['rejected', 'create data: error looking up volume plugin nfs: plugin "nfs" not found', false],
@@ -79,6 +80,12 @@ describe('rejected tasks', () => {
     expect(confirm(reject(unknown, ['a', 'b']))).toEqual(['a', 'b']);
     expect(confirm(reject(unknown, ['a']))).toEqual([]);
     expect(confirm(reject(unknown, ['a', 'b'], { startsElsewhere: false }))).toEqual([]);
+  });
+
+  it('of one service with a read-only folder of its own are no fault of the engine', () => {
+    expect(
+      confirm(reject('starting container failed: mkdir /srv/data: read-only file system', ['a'])),
+    ).toEqual([]);
   });
 
   it('of an update do not count because of the old tasks on other nodes', () => {
