@@ -298,6 +298,8 @@ export type Overlay = {
   readonly rules: Set<DropRule>;
   /** The addresses of the engines that know no task of another node. */
   readonly emptyTables: Set<string>;
+  /** The addresses of the engines that have not rejoined gossip, although their ports are open. */
+  readonly withoutGossip: Set<string>;
   /** By address. The default is 1,500. */
   readonly mtus: Map<string, number>;
   /** By address, the datagrams that have arrived. */

@@ -17,6 +17,7 @@ const headerBytes = 28;
 const createOverlay = (): Overlay => ({
   rules: new Set(),
   emptyTables: new Set(),
+  withoutGossip: new Set(),
   mtus: new Map(),
   received: new Map(),
   verboseInspectCount: 0,
@@ -77,6 +78,7 @@ export const describeOverlay = (
   const gossips = (other: Engine): boolean =>
     other === engine ||
     (canReach(engine, other) &&
+      ![engine, other].some(({ address }) => overlay.withoutGossip.has(address)) &&
       !isDropped(overlay, engine.address, other.address, gossipPort, 1) &&
       !isDropped(overlay, other.address, engine.address, gossipPort, 1));
   const peers = [...world.engines].filter((other) => other.membership?.cluster === cluster && gossips(other));

@@ -60,6 +60,14 @@ describe.skipIf(engines.kind === 'real')('a maintenance and the overlay network'
     expect(await waitForEnd(id)).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
   });
 
+  it('keeps a node drained until it has rejoined gossip', async () => {
+    const id = await roll(['n2'], () => swarm.overlay.withoutGossip.add(swarm.getAddress('n2')));
+    await waitForStep(id, 'check network', 'gossip does not work yet');
+    expect(await readAvailabilities()).toEqual(['n1 ACTIVE', 'n2 DRAIN', 'n3 ACTIVE']);
+    swarm.overlay.withoutGossip.clear();
+    expect(await waitForEnd(id)).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
+  });
+
   it('does not wait for a fault that was there before', async () => {
     swarm.drop({ from: 'n3', to: 'n2', port: 4_789 });
     expect(await waitForEnd(await roll(['n2'], () => undefined))).toMatchObject({ state: 'SUCCEEDED' });
