@@ -103,7 +103,7 @@ const startEngineScript = `
 pid=$(cat /run/docker.pid 2> /dev/null || true)
 [ "$(cat "/proc/$pid/comm" 2> /dev/null)" != dockerd ] || exit 0
 rm -f /run/docker.pid /run/skep/ended /run/skep/docker.sock
-setsid sh -c 'dockerd "$@" < /dev/null >> /var/log/dockerd.log 2>&1; echo $? > /run/skep/ended' dockerd "$@" > /dev/null 2>&1 &
+PATH=/run/bin:$PATH setsid sh -c 'dockerd "$@" < /dev/null >> /var/log/dockerd.log 2>&1; echo $? > /run/skep/ended' dockerd "$@" > /dev/null 2>&1 &
 `;
 
 // A frozen engine handles SIGTERM only after SIGCONT. The pid file must be removed, because its pid may be

@@ -1,6 +1,7 @@
 // The sandbox of a host: separate mount, pid and hostname namespaces around an engine root, kept alive by one
 // process (pid 1 inside).
 import { spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { getNetnsPath } from './net-namespaces.ts';
 
@@ -20,18 +21,21 @@ export interface SandboxOptions {
   privateFolders: readonly string[];
 }
 
+const runcWrapper = join(import.meta.dirname, 'runc-wrapper.sh');
+
 /*
- * Arguments: $1 root, $2 host folder, $3 socket folder, $4 hostname, then the private folders. The script
+ * Arguments: $1 root, $2 host folder, $3 socket folder, $4 hostname, $5 the wrapper of runc, then the private folders. The script
  * prints its outer pid, then becomes pid 1.
  * It uses pivot_root instead of chroot, because the engine remounts / when it unpacks images, and exec would
  * end up outside the root.
  * Each host has its own /etc/docker, where 20.10 stores the key from which the engine's id is derived.
+ * All hosts share a kernel, so each boot gets an id of its own here.
  * tini reaps zombies as pid 1. When it is killed, the kernel removes every process and mount of the sandbox.
  */
 const bootScript = `
 set -eu
-root=$1 folder=$2 sockets=$3 hostname=$4
-shift 4
+root=$1 folder=$2 sockets=$3 hostname=$4 runc=$5
+shift 5
 read -r pid rest < /proc/self/stat
 mount --bind "$root" "$root"
 cd "$root"
@@ -45,7 +49,10 @@ for path; do
   [ -d "$folder/disk$path" ] || { mkdir -p "$folder/disk$path"; cp -a ".$path/." "$folder/disk$path"; }
   mount --bind "$folder/disk$path" ".$path"
 done
-mkdir run/skep
+cat /proc/sys/kernel/random/uuid > run/boot_id
+mount --bind run/boot_id proc/sys/kernel/random/boot_id
+mkdir run/skep run/bin
+cp "$runc" run/bin/runc
 mount --bind "$sockets" run/skep
 mount --bind "$folder/data" var/lib/docker
 mount --bind "$folder/etc-docker" etc/docker
@@ -83,7 +90,18 @@ export async function bootSandbox(options: SandboxOptions): Promise<number> {
         'nsenter',
         `--net=${getNetnsPath(netnsName)}`,
       ],
-      ...['sh', '-c', bootScript, 'sandbox', root, folder, socketFolder, hostname, ...privateFolders],
+      ...[
+        'sh',
+        '-c',
+        bootScript,
+        'sandbox',
+        root,
+        folder,
+        socketFolder,
+        hostname,
+        runcWrapper,
+        ...privateFolders,
+      ],
     ],
     { detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
   );
