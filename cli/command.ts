@@ -25,6 +25,7 @@ export const guards = [
   'CHANGED_SINCE',
   'SERVICE_NOT_STORED',
   'CLOCK_DIFFERENCE',
+  'COMMAND_RUNNING',
   'CONCURRENT_DRAIN',
   'HOSTS_SKEP',
   'JOIN_ADDRESS_GONE',
@@ -43,7 +44,7 @@ export const guards = [
   'WORKLOAD_INCOMPLETE',
 ] as const;
 
-const parseGuards = (text: string, previous: string[] | undefined): string[] => [
+export const parseGuards = (text: string, previous: string[] | undefined): string[] => [
   ...(previous ?? []),
   ...text.split(',').map(parseEnum(...guards)),
 ];

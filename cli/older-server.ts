@@ -57,7 +57,13 @@ export const fieldsAfter030 = [
 ];
 
 /** The fields of that sort that 0.4.0 lacks too. 0.5.0 lacks those of a maintenance, and then counts as 0.4.0. */
-export const fieldsAfter040 = ['client', 'engineVersionBefore', 'engineVersionAfter'];
+export const fieldsAfter040 = [
+  'client',
+  'engineVersionBefore',
+  'engineVersionAfter',
+  'hasCommands',
+  'commandState',
+];
 
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
 export const fragmentsAfter030 = [

@@ -2,6 +2,7 @@
 import { Command } from 'commander';
 import { addServerOptions, type CliRuntime } from './command.ts';
 import { addAccount } from './commands/account.ts';
+import { addApi } from './commands/api.ts';
 import { addAudit } from './commands/audit.ts';
 import { addBackup } from './commands/backup.ts';
 import { addCluster } from './commands/cluster.ts';
@@ -75,6 +76,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
     webhook: addWebhook,
     registry: addRegistry,
     backup: addBackup,
+    api: addApi,
   },
   'Other commands:': {
     login: addLogin,

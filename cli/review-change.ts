@@ -28,7 +28,7 @@ export const reviewChange = async (
   const runsInPart = dryRun.action === 'syncRepository' && dryRun.failure?.code === 'PROTECTED_DATA';
   if (dryRun.failure && !runsInPart) {
     // The obstacle may be gone a moment later, and the change would then run without a question.
-    if (!mayAsk || !dryRun.failure.retryable) return;
+    if (!mayAsk || !dryRun.failure.retryable || dryRun.guards.length > 0) return;
     session.err(`Warning: Skep cannot check this change now: ${getCause(dryRun.failure)}`);
     return requireConfirmation(session);
   }

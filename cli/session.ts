@@ -35,6 +35,8 @@ export type Session = {
     variables: Variables,
     options?: { after?: string; signal?: AbortSignal; mostKept?: number; onLine?(connected: boolean): void },
   ): AsyncIterableIterator<Data>;
+  /** The client itself, for documents that must not be adapted to an older server. */
+  getClient(): Promise<SkepClient>;
   close(): Promise<void>;
 };
 
@@ -126,6 +128,7 @@ export const openSession = (
       }
       webSocketBlocked.throwIfAborted();
     },
+    getClient,
     close: async () => {
       await clientPromise?.then(
         (client) => client.close(),

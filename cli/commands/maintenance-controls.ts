@@ -1,7 +1,7 @@
 // The `skep maintenance` commands that show and control a running maintenance. `skep op cancel` stops one.
 import type { Command } from 'commander';
 import { notFoundError, usageError } from '../cli-error.ts';
-import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { addSubcommand, type CliRuntime, noOptions, parseGuards } from '../command.ts';
 import {
   MaintenanceByIdDocument,
   OperationsDocument,
@@ -9,6 +9,8 @@ import {
   ProceedMaintenanceDocument,
   ResumeMaintenanceDocument,
 } from '../generated/documents.ts';
+import { assertCommandGiven } from '../maintenance/run-command.ts';
+import { runMaintenanceCommands } from '../maintenance/run-commands.ts';
 import { formatJson } from '../output/format-json.ts';
 import { formatMaintenance, getWaitingNodeIds } from '../output/format-maintenance.ts';
 import { getSelectedClusterId, resolveNodeRefs } from '../resolve-names.ts';
@@ -88,6 +90,35 @@ export const addMaintenanceControls = (runtime: CliRuntime, maintenance: Command
       const operation = await resolveMaintenanceId(session, options.operation);
       const nodes = names.length > 0 ? await resolveNodeRefs(session, names) : undefined;
       return runAction(session, ProceedMaintenanceDocument, { operation, nodes }, options, listTargetNames);
+    },
+  );
+
+  addSubcommand<{ operation?: string }>(
+    runtime,
+    maintenance,
+    'exec <command>',
+    {
+      summary:
+        'Continue a maintenance of --exec: repeat an unfinished command, then run it for the other nodes',
+      examples: [
+        "maintenance exec './patch.sh'",
+        "maintenance exec './patch.sh' --override command-running --reason 'the laptop was switched off'",
+      ],
+    },
+    (command) =>
+      command
+        .option('--operation <id>', 'maintenance operation; default: the running one')
+        .option('--override <check,…>', 'safety checks to skip; needs --reason', parseGuards)
+        .option('--reason <text>', 'reason, saved in the audit log'),
+    async (session, [command = ''], { operation, reason, override }) => {
+      assertCommandGiven(command);
+      const id = await resolveMaintenanceId(session, operation);
+      return runMaintenanceCommands(session, {
+        id,
+        command,
+        env: runtime.env,
+        options: { reason, override },
+      });
     },
   );
 

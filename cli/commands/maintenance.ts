@@ -1,5 +1,6 @@
 // `skep maintenance`: drains nodes a few at a time for work on their machines.
 import type { Command } from 'commander';
+import { isFinal } from '../../shared/operation-states.ts';
 import { usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
@@ -8,9 +9,17 @@ import {
   type ProceedOn,
   RollMaintenanceDocument,
 } from '../generated/documents.ts';
+import { assertCommandGiven } from '../maintenance/run-command.ts';
+import { runMaintenanceCommands } from '../maintenance/run-commands.ts';
 import { printList } from '../output/print.ts';
 import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
-import { listTargetNames, runAction } from '../run-action.ts';
+import {
+  type ActionOptions,
+  listTargetNames,
+  performAction,
+  reportResult,
+  runAction,
+} from '../run-action.ts';
 import { collect, parseDuration, parseEnum, parseLabel, parsePositiveCount } from '../values.ts';
 import { addMaintenanceControls } from './maintenance-controls.ts';
 
@@ -20,6 +29,7 @@ type RollOptions = {
   label?: { key: string; value: string }[];
   maxUnavailable?: number;
   proceed?: ProceedOn;
+  exec?: string;
   hook?: string;
   returnHook?: string;
   settle?: number;
@@ -29,6 +39,18 @@ type RollOptions = {
   graceful?: boolean;
   rebalance?: boolean;
   managersFirst?: boolean;
+};
+
+const validateExecOptions = (command: string, { proceed, hook, wait }: RollOptions & ActionOptions): void => {
+  assertCommandGiven(command);
+  if (hook !== undefined || proceed === 'HOOK') throw usageError('Use either --exec or a hook, not both.');
+  if (proceed === undefined)
+    throw usageError(
+      '--exec needs --proceed.',
+      'Add --proceed reboot if the command reboots each node, or --proceed none if the node is ready when the command ends',
+    );
+  if (wait !== undefined)
+    throw usageError('--exec runs until the maintenance ends.', 'Leave out --wait and --no-wait');
 };
 
 export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
@@ -47,6 +69,7 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
       isAction: true,
       examples: [
         "maintenance roll --role worker --max-unavailable 2 --reason 'kernel update'",
+        "maintenance roll --all --graceful --exec './patch.sh' --proceed reboot",
         'maintenance roll cloud02 cloud03 --proceed restart --no-wait',
         "maintenance roll --all --graceful --hook reboot --reason 'kernel update'",
         "maintenance roll --all --graceful --managers-first --override manager-outage --reason 'engine upgrade'",
@@ -77,9 +100,13 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
           parsePositiveCount,
         )
         .option(
+          '--exec <command>',
+          'run this shell command here for each drained node, with SKEP_NODE and SKEP_NODE_ADDRESS set; needs --proceed',
+        )
+        .option(
           '--proceed <on>',
-          'what a drained node waits for: go-ahead (skep maintenance proceed), restart (of the machine), hook or none; default: go-ahead, or hook with --hook',
-          parseEnum<ProceedOn>('GO_AHEAD', 'RESTART', 'HOOK', 'NONE'),
+          'what a drained node waits for: go-ahead (skep maintenance proceed), reboot, restart (of its engine or machine), hook or none; default: go-ahead, or hook with --hook',
+          parseEnum<ProceedOn>('GO_AHEAD', 'REBOOT', 'RESTART', 'HOOK', 'NONE'),
         )
         .option(
           '--hook <name>',
@@ -105,6 +132,7 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
         throw usageError('Use either node names or --all, --role and --label, not both.');
       if (names.length === 0 && !selector)
         throw usageError('No nodes given.', 'Name them, or use --role, --label or --all');
+      if (options.exec !== undefined) validateExecOptions(options.exec, options);
       const { id: cluster } = await resolveCluster(session);
       const input = {
         cluster,
@@ -121,8 +149,24 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
         graceful: options.graceful,
         rebalance: options.rebalance,
         managersFirst: options.managersFirst,
+        withCommands: options.exec === undefined ? undefined : true,
       } as const;
-      return runAction(session, RollMaintenanceDocument, input, options, listTargetNames);
+      if (options.exec === undefined || options.dryRun)
+        return runAction(session, RollMaintenanceDocument, input, options, listTargetNames);
+      // The id that --no-wait prints is not the result here.
+      const silent = { ...session, out: () => undefined };
+      const result = await performAction(silent, RollMaintenanceDocument, input, {
+        ...options,
+        wait: false,
+      });
+      const { operation, printedWarnings } = result;
+      if (isFinal(operation.state)) return reportResult(session, result, listTargetNames);
+      return runMaintenanceCommands(session, {
+        id: operation.id,
+        command: options.exec,
+        env: runtime.env,
+        printedWarnings,
+      });
     },
   );
 

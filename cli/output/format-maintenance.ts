@@ -14,8 +14,8 @@ export type MaintenanceOperation = NonNullable<MaintenanceByIdQuery['operation']
 /** Returns the ids of the nodes that are waiting for the user's go-ahead. */
 export const getWaitingNodeIds = ({ maintenance, state }: MaintenanceOperation): string[] =>
   state === 'RUNNING'
-    ? (maintenance?.nodes ?? []).flatMap(({ id, phase, wentOn }) =>
-        phase === 'GO_AHEAD' && wentOn === null ? [id] : [],
+    ? (maintenance?.nodes ?? []).flatMap(({ id, phase, wentOn, commandState }) =>
+        phase === 'GO_AHEAD' && wentOn === null && (commandState ?? 'SUCCEEDED') === 'SUCCEEDED' ? [id] : [],
       )
     : [];
 
@@ -52,7 +52,14 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
     ...(nextNodeDetail === '' ? [] : [`Next node:\t${nextNodeDetail}`]),
     '',
     formatTable(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'ENGINE', 'NOW'], rows),
-    ...(getWaitingNodeIds(operation).length > 0
+    ...(maintenance?.hasCommands && state === 'RUNNING'
+      ? [
+          '',
+          sh`If the client of this maintenance has stopped, continue with: skep maintenance exec COMMAND --operation ${id}`,
+          sh`To end it, and activate its nodes: skep op cancel ${id}`,
+        ]
+      : []),
+    ...(getWaitingNodeIds(operation).length > 0 && !maintenance?.hasCommands
       ? ['', sh`Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
       : []),
     ...targets

@@ -23,6 +23,15 @@ skep '{ "query": "mutation ($input: UpdateNodeLabelsInput!) { updateNodeLabels(i
 skep '{ "query": "mutation ($input: DrainNodesInput!) { drainNodes(input: $input) { state warnings { code message } failure { code message hint } } }",
   "variables": { "input": { "nodes": ["'"$node"'"], "dryRun": true } } }'
 
-# Until Ctrl-C. CURSOR_TOO_OLD arrives as data with "errors".
-skep '{ "query": "subscription ($after: String) { nodeChanged(after: $after) { cursor kind node { hostname } changes { path old new } } }",
-  "variables": { "after": "'"$cursor"'" } }' text/event-stream
+# Until Ctrl-C. After a disconnect, it subscribes again with the last cursor.
+while true; do
+  while IFS= read -r line; do
+    [[ $line == 'data: {'* || $line == '{'* ]] || continue
+    echo "${line#data: }"
+    # After CURSOR_TOO_OLD, query your data again and subscribe after the new cursor.
+    [[ $line != *'"errors":['* || $line == *'"retryable":true'* ]] || exit 1
+    [[ ! $line =~ \"cursor\":\"([^\"]+) ]] || cursor=${BASH_REMATCH[1]}
+  done < <(skep '{ "query": "subscription ($after: String) { nodeChanged(after: $after) { cursor kind node { hostname } changes { path old new } } }",
+    "variables": { "after": "'"$cursor"'" } }' text/event-stream)
+  sleep 2
+done

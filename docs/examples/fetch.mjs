@@ -48,7 +48,7 @@ const { drainNodes } = await request(
 );
 console.log(drainNodes);
 
-/** Yields the events after a cursor. After a disconnect, call it again with the cursor of the last event. */
+/** Yields the events after a cursor, until the connection ends. */
 async function* watchNodeChanges(after) {
   const query = `subscription ($after: String) {
     nodeChanged(after: $after) { cursor kind node { hostname } changes { path old new } }
@@ -67,4 +67,17 @@ async function* watchNodeChanges(after) {
     }
   }
 }
-for await (const event of watchNodeChanges(eventCursor)) console.log(JSON.stringify(event));
+
+// After a disconnect, it subscribes again with the last cursor.
+let cursor = eventCursor;
+for (;;) {
+  try {
+    for await (const event of watchNodeChanges(cursor)) {
+      console.log(JSON.stringify(event));
+      cursor = event.cursor;
+    }
+  } catch (error) {
+    if (error.retryable === false) throw error;
+  }
+  await new Promise((resolve) => setTimeout(resolve, 2_000));
+}

@@ -21,6 +21,7 @@ class SkepError(Exception):
     def __init__(self, error):
         super().__init__(error["message"])
         self.code = error.get("extensions", {}).get("code", "INTERNAL")
+        self.retryable = error.get("extensions", {}).get("retryable", False)
 
 
 def encode_body(query, variables):
@@ -71,6 +72,9 @@ def watch_node_changes(after):
                     event = unwrap_result(json.loads(line[6:]))["nodeChanged"]
                     after = event["cursor"]
                     yield event
+        except SkepError as error:
+            if not error.retryable:
+                raise
         except (OSError, http.client.HTTPException):
             pass
         finally:

@@ -13,6 +13,8 @@ const socket = createClient({
   webSocketImpl: WebSocket,
   connectionParams: { authorization },
   retryAttempts: Number.POSITIVE_INFINITY,
+  // By default, the delay doubles without a limit.
+  retryWait: () => new Promise((resolve) => setTimeout(resolve, 2_000)),
   // Retry while the server is unreachable, but not after code 4403, which means that it rejected the key.
   shouldRetry: (event) => event.code !== 4403,
 });

@@ -12,7 +12,8 @@ import { findInputPath } from './input-path.ts';
 type HttpExtension = { status: number; headers?: Record<string, string> };
 
 /** Yoga applies this extension to the HTTP response and removes it from the body. */
-const toHttpExtension = ({ code, retryAfterSeconds }: Failure): HttpExtension | null => {
+const toHttpExtension = ({ code, retryAfterSeconds, details }: Failure): HttpExtension | null => {
+  if (details.operation) return { status: 409 };
   if (code === 'UNAUTHENTICATED') return { status: 401, headers: { 'www-authenticate': 'Bearer' } };
   // The status 503 would make clients and load balancers switch to another server.
   if (code === 'RATE_LIMITED' || code === 'OVERLOADED')
@@ -67,6 +68,7 @@ const toGraphqlError = (failure: Failure): GraphQLError => {
       code,
       hint,
       retryable,
+      ...(details.operation && { operationId: details.operation.id, state: details.operation.state }),
       ...toFindingExtensions(info),
       ...(retryAfterSeconds === null ? {} : { retryAfter: retryAfterSeconds }),
       ...(stackErrors && { stackErrors }),

@@ -10,17 +10,25 @@ import {
   subscribe,
 } from 'graphql';
 import { createYoga, type Plugin } from 'graphql-yoga';
+import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Caller, Context } from '../graphql/context.ts';
 import type { AdmitRequest } from './admit-document.ts';
 import { createResponseCache } from './compiled/response-cache.ts';
 import type { ReadDocument } from './document.ts';
+import { useErrorStatus } from './error-status.ts';
 import { createMaskError } from './errors.ts';
+import { createRebuildWatcher } from './live/follow-rebuilds.ts';
 import { createHttpError, type GraphqlRequest, readRequestBody } from './request-body.ts';
 import { getBodyLimits } from './request-limits.ts';
 import { schema } from './schema.ts';
 import type { TransportDeps } from './transport-deps.ts';
 
-type ServerContext = { graphql: GraphqlRequest | { error: unknown }; onExecuted: () => void };
+type ServerContext = {
+  graphql: GraphqlRequest | { error: unknown };
+  onExecuted: () => void;
+  /** Breaks the connection off, and registers a listener for the end of the response. */
+  stream: { abort(): void; onEnd(listener: () => void): void };
+};
 export type HttpEndpoint = (request: IncomingMessage, response: ServerResponse) => void;
 
 /** These headers are set on every response. https://owasp.org/www-project-secure-headers/ */
@@ -90,6 +98,23 @@ const useExecutedCallback: Plugin<Context, ServerContext> = {
   onResponse: ({ serverContext }) => serverContext.onExecuted(),
 };
 
+/**
+ * Breaks off a stream of server-sent events wherever a WebSocket would be closed so that its client reconnects. Clients
+ * subscribe again after a broken stream, but not after an error or a regular end.
+ */
+const useReconnection = (deps: TransportDeps['deps']): Plugin<Context & ServerContext> => {
+  const followClusters = createRebuildWatcher(deps);
+  return {
+    onSubscribe: ({ context, extendContext }) => {
+      const { abort, onEnd } = context.stream;
+      const { onClusterResolved, stop } = followClusters(abort);
+      onEnd(stop);
+      onEnd(onAccessEnd(deps, context, (reason) => reason === 'GRANTS_CHANGED' && abort()));
+      extendContext({ requestReconnect: abort, onClusterResolved });
+    },
+  };
+};
+
 /** The socket is watched too, because a pipelined response that is still queued emits no `close`. */
 const onResponseEnd = ({ socket }: IncomingMessage, response: ServerResponse, listener: () => void): void => {
   const onClose = (): void => {
@@ -121,7 +146,13 @@ export const createHttpEndpoint = ({
       if ('error' in graphql) throw graphql.error;
       return { ...deps, ...graphql.caller };
     },
-    plugins: [useGraphqlExecutor, useExecutedCallback, useParsedRequest(readDocument, admit, mask)],
+    plugins: [
+      useGraphqlExecutor,
+      useExecutedCallback,
+      useParsedRequest(readDocument, admit, mask),
+      useReconnection(deps),
+      useErrorStatus,
+    ],
     // `isDev` exposes unexpected errors to clients. By default it depends on NODE_ENV.
     maskedErrors: { isDev: false, maskError: mask },
     graphiql: false,
@@ -152,8 +183,15 @@ export const createHttpEndpoint = ({
     // Nothing here depends on either.
     request.headers.host = 'localhost';
     request.url = '/graphql';
+    const stream: ServerContext['stream'] = {
+      abort: () => void response.destroy(),
+      onEnd: (listener) => onResponseEnd(request, response, listener),
+    };
     await new Promise<void>((resolve, reject) => {
-      Promise.resolve(yoga(request, response, { graphql, onExecuted: resolve })).then(resolve, reject);
+      Promise.resolve(yoga(request, response, { graphql, stream, onExecuted: resolve })).then(
+        resolve,
+        reject,
+      );
     });
   };
 

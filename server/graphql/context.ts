@@ -128,7 +128,7 @@ export type Context = Deps &
      */
     sendCursor?: (cursor: string) => boolean;
     /**
-     * Closes the WebSocket so that its client subscribes again. Released clients give a subscription up after an
+     * Closes the connection so that its client subscribes again. Released clients give a subscription up after an
      * error, even a retryable one.
      */
     requestReconnect?: (reason: string) => void;

@@ -11,6 +11,7 @@ import {
 } from '../platform/next-step.ts';
 import { findHostAccessPermission } from '../swarm/services/host-access-permission.ts';
 import { builder } from './builder.ts';
+import type { Context } from './context.ts';
 import { findStepCluster } from './step-cluster.ts';
 
 const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('MutationCall').implement({
@@ -42,13 +43,27 @@ const StepViewRef = builder.objectRef<StepView>('StepView').implement({
 export const withPlace = <Value extends object>(value: Value, place: Place | undefined): Value =>
   place ? { ...value, place } : value;
 
+type PlacedStep = NextStep & { place?: Place };
+
 /** An operation that was refused early has no stack, but the mutation of its step may name one. */
-const getStepPlace = ({ place, mutation }: NextStep & { place?: Place }): Place | undefined => {
+const getStepPlace = ({ place, mutation }: PlacedStep): Place | undefined => {
   const stack = mutation?.input.stack;
   return place?.stack === null && typeof stack === 'string' ? { ...place, stack } : place;
 };
 
-export const NextStepRef = builder.objectRef<NextStep & { place?: Place }>('NextStep').implement({
+const resolveWhomToAsk = (context: Context, step: PlacedStep): string | null =>
+  findWhomToAsk(context.principals.getGrants(context.requester.actor), step, getStepPlace(step), (service) =>
+    findHostAccessPermission(context, step.place?.cluster ?? null, service),
+  );
+
+/** Completes a step for an error, whose extensions have no resolvers. */
+export const resolveStep = (context: Context, step: PlacedStep): NextStep => ({
+  ...step,
+  mutation: completeMutation(step.mutation, step.place?.cluster ?? null),
+  ask: resolveWhomToAsk(context, step) ?? undefined,
+});
+
+export const NextStepRef = builder.objectRef<PlacedStep>('NextStep').implement({
   description: 'What to do about a problem, a warning or a failure.',
   fields: (t) => ({
     text: t.exposeString('text'),
@@ -74,13 +89,7 @@ export const NextStepRef = builder.objectRef<NextStep & { place?: Place }>('Next
       nullable: true,
       description:
         'Null if you may run the step. Otherwise whom to ask, such as `an owner`; `command` is what to pass on.',
-      resolve: (step, _, context) =>
-        findWhomToAsk(
-          context.principals.getGrants(context.requester.actor),
-          step,
-          getStepPlace(step),
-          (service) => findHostAccessPermission(context, step.place?.cluster ?? null, service),
-        ),
+      resolve: (step, _, context) => resolveWhomToAsk(context, step),
     }),
   }),
 });

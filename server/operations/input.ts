@@ -3,7 +3,7 @@ import { createHash, createHmac } from 'node:crypto';
 import * as z from 'zod';
 import { redactedValue } from '../../shared/redact.ts';
 import { type Failure, invalidInput } from '../platform/failure.ts';
-import { nextStep } from '../platform/next-step.ts';
+import { repeatStep } from '../platform/next-step.ts';
 import { guardNames } from './operation.ts';
 
 /** Wraps the schema of an optional GraphQL field, so that both null and undefined become the default. */
@@ -61,7 +61,7 @@ export const parseInput = <T>(
       'say why you skip this safety check',
       {
         title: 'an override needs a reason',
-        nextSteps: [nextStep('Say why you skip this safety check, with --reason')],
+        nextSteps: [repeatStep('Give a reason for skipping this safety check', "--reason '…'")],
       },
     );
   if (parsedCommon.data.dryRun && parsedCommon.data.idempotencyKey !== null)

@@ -5,9 +5,10 @@ import { describeAction } from '../../shared/activity/verbs.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { Failure } from '../platform/failure.ts';
+import { type FindingDetails, withMessage } from '../platform/finding.ts';
 import { nextStep } from '../platform/next-step.ts';
 import { describeBlocker } from '../platform/remedies.ts';
-import type { Operation } from './operation.ts';
+import type { Operation, Warning } from './operation.ts';
 
 type LockOwner = Pick<Operation, 'action' | 'targets' | 'traits'>;
 type Waiter = { owner: string; grant: () => void };
@@ -23,6 +24,8 @@ export type Locks = {
   acquire(names: readonly string[], owner: string, waitMs: number, signal: AbortSignal): Promise<() => void>;
   /** Releases those of the named locks that the owner holds, and ignores the others. */
   release(names: readonly string[], owner: string): void;
+  /** Returns the owners of those of the named locks that are held. */
+  listOwners(names: readonly string[]): string[];
 };
 
 /**
@@ -32,19 +35,29 @@ export type Locks = {
 const sortLockNames = (names: readonly string[]): string[] =>
   [...new Set(names)].sort().sort((a, b) => Number(b.startsWith('stack:')) - Number(a.startsWith('stack:')));
 
+const describeOwner = (id: string, owner: LockOwner | null): FindingDetails =>
+  owner
+    ? describeBlocker(
+        id,
+        `another operation is still ${describeAction(owner.action, owner.targets, 'doing')}`,
+        owner.traits?.outOfService?.isSequential,
+      )
+    : { title: 'another change is still running', nextSteps: [nextStep('Try again when it has ended')] };
+
 const createBusyFailure = (id: string, owner: LockOwner | null): Failure =>
   new Failure(
     'BUSY',
     `${owner ? `${owner.action} of ${owner.targets.map(({ name }) => name).join(', ')}` : 'another change'} is still running: operation ${id}`,
     sh`wait for it: skep op wait ${id}; or cancel it: skep op cancel ${id}`,
-    owner
-      ? describeBlocker(
-          id,
-          `another operation is still ${describeAction(owner.action, owner.targets, 'doing')}`,
-          owner.traits?.outOfService?.isSequential,
-        )
-      : { title: 'another change is still running', nextSteps: [nextStep('Try again when it has ended')] },
+    describeOwner(id, owner),
   );
+
+/** The warning of a dry run, which takes no locks. */
+export const createWaitWarning = (id: string, owner: LockOwner | null): Warning => {
+  const details = describeOwner(id, owner);
+  const title = `this change would wait, because ${details.title}`;
+  return withMessage({ code: 'WAITS_FOR_OPERATION', target: null, ...details, title });
+};
 
 /** @param findOwner returns the operation that holds a lock, or null if the waiter may not see it. */
 export const createLocks = (
@@ -96,6 +109,7 @@ export const createLocks = (
 
   return {
     release: releaseOwned,
+    listOwners: (names) => sortLockNames(names).flatMap((name) => locks.get(name)?.owner ?? []),
     acquire: async (names, owner, waitMs, signal) => {
       const held: string[] = [];
       const releaseAll = (): void => releaseOwned(held.splice(0), owner);

@@ -12,9 +12,9 @@ import type { AnyAction, Run } from './action.ts';
 import { type ActiveOperation, cancelActiveOperation } from './active-operation.ts';
 import type { ChildDeps } from './child.ts';
 import { interruptBlockers } from './interrupt.ts';
-import { createLocks } from './locks.ts';
+import { createLocks, createWaitWarning } from './locks.ts';
 import type { createMergeObservedChanges } from './observed-changes.ts';
-import { type Cancellation, lacksIntent, type Operation } from './operation.ts';
+import { type Cancellation, lacksIntent, type Operation, type Warning } from './operation.ts';
 import { canAccessOperation, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { computeOutcome, type OperationOutcome } from './outcome.ts';
 import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
@@ -79,9 +79,8 @@ export const createOperationRunner = ({
   log: Log;
 }) => {
   const activeOperations = new Map<string, ActiveOperation>();
-  const locks = createLocks(clock, (owner, waiter) => {
+  const findVisibleOwner = (owner: string, waiting: Operation | undefined): Operation | null => {
     const operation = activeOperations.get(owner)?.operation;
-    const waiting = activeOperations.get(waiter)?.operation;
     if (
       !operation ||
       (waiting &&
@@ -90,7 +89,10 @@ export const createOperationRunner = ({
     )
       return null;
     return operation;
-  });
+  };
+  const locks = createLocks(clock, (owner, waiter) =>
+    findVisibleOwner(owner, activeOperations.get(waiter)?.operation),
+  );
   const stopping = new AbortController();
   // Every wait of every operation listens to this signal.
   setMaxListeners(0, stopping.signal);
@@ -225,8 +227,11 @@ export const createOperationRunner = ({
     if (!(error instanceof Failure))
       log.error({ err: error, operation: operation.id }, 'an operation failed unexpectedly');
     const failure = toFailureInfo(toReportedFailure(error, { resumed, steps: operation.steps }));
-    if (operation.state === 'QUEUED')
+    if (operation.state === 'QUEUED') {
+      // A restart has only lost the input, which the caller can send again.
+      failure.retryable ||= failure.code === 'INTERRUPTED';
       return { state: failure.code === 'CANCELLED' ? 'CANCELLED' : 'REFUSED', failure };
+    }
     for (const target of operation.targets) {
       if (target.state !== 'PENDING' && target.state !== 'RUNNING') continue;
       target.state = failure.code === 'OUTCOME_UNKNOWN' ? 'UNKNOWN' : 'FAILED';
@@ -357,6 +362,15 @@ export const createOperationRunner = ({
      * state.
      */
     listOpen: (): readonly Operation[] => [...activeOperations.values()].map(({ operation }) => operation),
+    /** Names the operation that a dry run would wait for. The writes of a pin are too brief to mention. */
+    warnOfBlocker: (action: AnyAction, operation: Operation): Warning[] => {
+      const owner = locks.listOwners(operation.locks).find((id) => {
+        const other = activeOperations.get(id);
+        if (!other || other.isFinishing || id === operation.parentId) return false;
+        return !other.operation.traits?.writesPins && !action.interrupts?.(other.operation);
+      });
+      return owner ? [createWaitWarning(owner, findVisibleOwner(owner, operation))] : [];
+    },
     findActive: (id: string): Operation | undefined => activeOperations.get(id)?.lastSaved,
     waitForRequest: (requestId: string): Promise<unknown> =>
       Promise.all(

@@ -70,9 +70,15 @@ export const guardNames = [
   'MANAGER_ADDRESS_TAKEN',
   'PROTECTED_DATA',
   'PROTECTED_SERVICE',
+  'COMMAND_RUNNING',
 ] as const;
 export type GuardName = (typeof guardNames)[number];
-export type Guard = FindingDetails & { guard: GuardName; message: string };
+export type Guard = FindingDetails & {
+  guard: GuardName;
+  message: string;
+  /** The check fails because of another operation or an absent node, so it may pass later by itself. */
+  isTransient?: boolean;
+};
 
 /** UNKNOWN means that Skep could not find out which tasks the change moves. */
 type DataRisk =

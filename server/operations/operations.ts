@@ -57,6 +57,11 @@ export type Operations = ReturnType<typeof createOperations>;
 export type CheckLimits = (action: AnyAction, input: unknown, operation: Operation | null) => Promise<void>;
 
 const keyLifetimeMs = 24 * 3_600_000;
+/**
+ * To show progress, `skep` repeats its request with `waitSeconds: 0`. Such a repetition that crosses the refusal must
+ * not start the change, because `skep` then reports that nothing was changed.
+ */
+const progressRaceMs = 5_000;
 
 export const createOperations = ({
   actions,
@@ -178,17 +183,24 @@ export const createOperations = ({
   });
 
   /**
-   * Returns the earlier operation with the same idempotency key, unless the key has expired.
+   * Returns the earlier operation with the same idempotency key, unless the key has expired, or a retry can help after
+   * its refusal.
    * @param input is used to match operations of earlier versions, which hashed it without an HMAC key.
    */
   const findByIdempotencyKey = async (
     operation: Operation,
     input: unknown = null,
+    waitMs = 0,
   ): Promise<Operation | null> => {
     if (operation.idempotencyKey === null) return null;
     const found = await store.findByKey(operation.actor.id, operation.action, operation.idempotencyKey);
     if (!found) return null;
-    if (clock.now().getTime() - found.startedAt.getTime() > keyLifetimeMs) {
+    const nowMs = clock.now().getTime();
+    const isRetry =
+      found.state === 'REFUSED' &&
+      found.failure?.retryable &&
+      (waitMs > 0 || nowMs - (found.endedAt?.getTime() ?? 0) > progressRaceMs);
+    if (isRetry || nowMs - found.startedAt.getTime() > keyLifetimeMs) {
       await store.releaseKey(found.id);
       return null;
     }
@@ -331,7 +343,7 @@ export const createOperations = ({
     const operation = createOperation(requester, action, common, redactedInput, references);
     const waitMs = common.waitSeconds * 1_000;
     const submitOnce = async (): Promise<Submitted> => {
-      const existing = await findByIdempotencyKey(operation, redactedInput);
+      const existing = await findByIdempotencyKey(operation, redactedInput, waitMs);
       if (existing) return { operation: existing, secret: null };
       const resolved = await resolve(action, actionInput, requester, operation);
       if (resolved && action.isReachable) await waitForAgents(operation);
@@ -339,6 +351,7 @@ export const createOperations = ({
       if (!common.dryRun)
         return recordAndStart(resolved ? action : null, operation, { waitMs, secrets, transient });
       const refusal = resolved ? await validateDryRun(trace, action, operation, transient) : null;
+      operation.warnings.push(...runner.warnOfBlocker(action, operation));
       if (refusal) Object.assign(operation, toRefusedFields(refusal));
       else if (resolved) Object.assign(operation, { state: 'SUCCEEDED', endedAt: clock.now() });
       return { operation, secret: null };

@@ -189,7 +189,7 @@ export const createOperationStore = ({
       (await db.read.operation.findMany({ where: { parentId }, orderBy: { id: 'asc' } })).map(
         fromOperationRow,
       ),
-    /** Frees the operation's idempotency key for reuse. Keys expire after 24 hours. */
+    /** Frees the operation's idempotency key for reuse. */
     releaseKey: (id: string): Promise<void> =>
       events.transact(
         async (tx) => void (await tx.operation.update({ where: { id }, data: { idempotencyKey: null } })),

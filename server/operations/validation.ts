@@ -32,7 +32,7 @@ export const checkGuards = (
     first.guard === 'MANAGER_OUTAGE' ? 'WOULD_LOSE_QUORUM' : first.guard,
     message,
     `${remedy ? `${formatNextStep(remedy)}; ` : ''}to do it anyway, use override: [${names}] with a reason`,
-    details,
+    { ...details, isRetryable: blocking.every(({ isTransient }) => isTransient) },
   );
 };
 
@@ -86,7 +86,8 @@ export const isDataGuard = ({ guard }: Pick<Guard, 'guard'>): boolean =>
 
 /** Each service has a line of its own, so their titles are not repeated one after another. */
 const mergeGroup = (guard: GuardName, group: readonly Guard[]): Guard => {
-  const merged = { guard, ...mergeFindings(group) };
+  const isTransient = group.every((each) => each.isTransient);
+  const merged = { guard, ...mergeFindings(group), ...(isTransient && { isTransient }) };
   const { subjects = [] } = merged;
   const names = [...new Set(subjects.map(({ name }) => name))];
   const hasOneTitle = new Set(group.map(({ title }) => title)).size === 1;

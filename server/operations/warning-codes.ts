@@ -38,6 +38,8 @@ export const warningCodes = {
   DATA_PATH_NOT_TESTED: 'The agent of a host cannot test the overlay port.',
   DATA_STAYS: 'Data stays on a host that leaves the cluster.',
   DEADLINE_TOO_SHORT: 'The deadline ends before a new task has stayed up for its monitor period.',
+  DEPLOYMENT_RUNNING:
+    'A deployment or update is running, and may fail if the drain stops one of its new tasks.',
   DEPLOY_KEY_NEEDED: 'The repository can be fetched once you add its deploy key on the git server.',
   DESTINATION_IMPAIRED: 'Tasks may move to a node that rejects tasks or whose disk is full.',
   ENGINE_FAULT: 'The version of the engine has a known fault.',
@@ -98,6 +100,7 @@ export const warningCodes = {
   NODE_COPIED: 'The host shares its node with a clone.',
   NODE_DOWN: 'The node is Down.',
   NODE_NOT_READY: 'The node is not Ready.',
+  NODE_NOT_RESPONDING: 'The node that you activate is Down, or its engine does not respond.',
   NODE_STAYS_PAUSED: 'A node stays paused after the move.',
   NOTHING_CHANGED: 'The request changes nothing.',
   NOTHING_TO_RESTORE: 'The host has no earlier settings that the join could restore.',
@@ -118,6 +121,7 @@ export const warningCodes = {
   OLD_UNLOCK_KEY_TO_KEEP: 'An unreachable manager may still need the old unlock key.',
   OPEN_ENROLMENTS: 'An install command can still add hosts.',
   OTHERS_JOINED_BY_IT: 'Other nodes joined the swarm through this manager.',
+  OTHER_MAINTENANCE: 'Another maintenance has not finished some of the same nodes.',
   OUT_OF_SYNC: 'The stack differs from git until its files change.',
   OVERWRITES_CHANGES: 'The deployment reverts changes that were made outside the stack files.',
   PAIRS_LEFT_OUT: 'The preflight did not test every pair of hosts.',
@@ -208,6 +212,8 @@ export const warningCodes = {
   VERSION_NOT_GOOD: 'The version is not known to have run.',
   VERSION_NOT_SAVED: 'Skep could not store the new version.',
   VOLUME_NOT_SHARED: 'A volume is shared storage on one node, but not on another that may run the service.',
+  WAITS_FOR_OPERATION:
+    'The change would wait for another operation, and fail with `BUSY` after `waitSeconds`.',
   WAS_MANAGER: 'The old host was a manager, but its replacement is a worker.',
   WORKLOAD_INCOMPLETE: 'Some services have fewer running tasks than before.',
   WORKLOAD_UNKNOWN: 'Skep could not read the services to check the effect on them.',

@@ -31,6 +31,8 @@ export const failureCodes = {
   NOT_FOUND: 'The object does not exist, or you may not see it.',
   AMBIGUOUS_REFERENCE: 'The name fits several objects. Use an id from the message.',
   IDEMPOTENCY_CONFLICT: 'This idempotency key was used with other input in the last 24 hours.',
+  STILL_RUNNING:
+    'With `requireSuccess`: the operation has not ended yet. Send the request again with its idempotency key.',
   CURSOR_TOO_OLD: 'The events after this cursor are gone. Read the current state, then subscribe again.',
   NAME_TAKEN: 'Another object has this name.',
   TOO_MANY: 'The limit in the message is reached.',
@@ -111,6 +113,7 @@ export const failureCodes = {
   PROTECTED_DATA: 'The cluster protects its data, and the change would put the data of a service at risk.',
   PROTECTED_SERVICE:
     'The cluster has full protection, and a change of nodes would stop a service or risk the quorum.',
+  COMMAND_RUNNING: 'The command of a maintenance was started for the node, and has not reported its end.',
   WORKLOAD_INCOMPLETE: 'The services of a drained node have fewer running tasks than before, or would have.',
   SERVICE_NOT_STORED: 'The rollback cannot restore a service that the deployment removed.',
   MANAGER_ADDRESS_CHANGED: 'The only manager no longer has the address that other nodes use.',
@@ -122,7 +125,7 @@ export const failureCodes = {
   MAJORITY_RECOVERABLE: 'Enough managers can come back. Start or unlock their engines instead.',
   // Results
   PARTIAL: 'The change failed for some of its objects.',
-  CANCELLED: 'The operation was cancelled before it began.',
+  CANCELLED: 'The operation was cancelled.',
   OUT_OF_SEQUENCE: 'Others kept changing the object.',
   JOIN_TOKEN_INVALID: 'The cluster rejected the join token.',
   CA_MISMATCH: 'The join token belongs to another cluster.',
@@ -151,6 +154,7 @@ export const failureCodes = {
   PROMOTION_STUCK: 'The promoted engine cannot enter the raft group, as when a firewall blocks its 2377/tcp.',
   HOOK_FAILED:
     'The maintenance hook failed or timed out. The node stays in drain, unless it was the return hook.',
+  COMMAND_FAILED: 'The command of a maintenance failed, or no reboot followed it. The node stays in drain.',
   DELIVERY_FAILED: 'The webhook’s receiver did not accept the message.',
   PUBLISHED_PORT_UNREACHABLE:
     'A published port of the node connected before its maintenance, but not afterwards.',
@@ -182,6 +186,10 @@ const retryableCodes: ReadonlySet<FailureCode> = new Set<FailureCode>([
   'OVERLOADED',
   'STANDBY',
   'BUSY',
+  'STILL_RUNNING',
+  'CONCURRENT_DRAIN',
+  'NODE_NOT_READY',
+  'NO_OTHER_AGENT',
   'CLUSTER_UNREACHABLE',
   'HOST_OFFLINE',
   'NO_LEADER',
@@ -238,8 +246,10 @@ export type FailureDetails = FindingDetails & {
   orphanedService?: string;
   /** The registry says that it has no such image. */
   isImageMissing?: true;
-  /** A retry cannot help, although the code is a retryable one. */
-  isPermanent?: boolean;
+  /** Whether a retry can help. By default, the code decides. */
+  isRetryable?: boolean;
+  /** For a mutation with `requireSuccess`: the operation that did not succeed. A dry run has no id to look up. */
+  operation?: { id: string | null; state: string };
   /** For BAD_USER_INPUT: the value that is invalid. */
   inputPath?: InputPath;
   /** The errors in stack files, one for each line of the message. */
@@ -357,7 +367,7 @@ export const toFailureInfo = (error: unknown): FailureInfo => {
     code,
     message: escapeText(redactText(message)),
     hint: hint && escapeHint(hint),
-    retryable: retryableCodes.has(code) && !details.isPermanent,
+    retryable: details.isRetryable ?? retryableCodes.has(code),
     ...finding,
     ...(finding.title !== undefined && { title: escapeText(finding.title) }),
     ...(details.task && { task: details.task }),

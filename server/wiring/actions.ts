@@ -59,13 +59,11 @@ import { removeEphemeralHostAction } from '../features/machines/ephemeral/remove
 import { applyFleetAction } from '../features/machines/fleet/apply.ts';
 import type { ApplyFleetDeps } from '../features/machines/fleet/execute-step.ts';
 import { forgetFleetAction } from '../features/machines/fleet/forget.ts';
-import {
-  pauseMaintenanceAction,
-  proceedMaintenanceAction,
-  resumeMaintenanceAction,
-} from '../features/machines/maintenance/control.ts';
+import { pauseMaintenanceAction, resumeMaintenanceAction } from '../features/machines/maintenance/control.ts';
 import type { MaintenanceDeps } from '../features/machines/maintenance/deps.ts';
+import { proceedMaintenanceAction } from '../features/machines/maintenance/proceed.ts';
 import { rollMaintenanceAction } from '../features/machines/maintenance/roll.ts';
+import { createRunningCommandRule } from '../features/machines/maintenance/running-commands.ts';
 import { rebalanceClusterAction } from '../features/machines/rebalance/rebalance.ts';
 import { replaceHostAction } from '../features/machines/replacement/replace.ts';
 import {
@@ -169,6 +167,7 @@ import {
 import { removeServiceAction } from '../swarm/services/remove.ts';
 import { rollbackServiceAction } from '../swarm/services/rollback/roll-back.ts';
 import { createRollbackRule } from '../swarm/services/rollback/rollback-warning.ts';
+import { createRunningDeploymentRule } from '../swarm/services/rollout/running-deployments.ts';
 import { rotateSecretOrConfigAction } from '../swarm/services/rotate.ts';
 import { scaleServiceAction } from '../swarm/services/scale.ts';
 import type { SwarmState } from '../swarm/services/state.ts';
@@ -225,6 +224,8 @@ export const createRules = (deps: ActionDeps): Rule[] => [
   createForgottenSourcesRule(deps),
   createRollbackRule(deps),
   createOpenEnrolmentsRule(deps),
+  createRunningCommandRule(deps),
+  createRunningDeploymentRule(deps),
   createResultingStateRule(deps),
   createProtectedDataRule(deps),
   createProtectedServiceRule(deps),

@@ -140,11 +140,23 @@ export const moveService: Phrase = (request) => {
 };
 
 export const controlMaintenance =
-  (verb: string): Phrase =>
-  ({ targets, related }) => {
+  (verb: string) =>
+  ({ targets, related }: Request): string => {
     const nodes = formatTargetNames(targets) || formatTargetNames(related?.targets ?? []);
     return `${verb} the maintenance${nodes && ` of ${nodes}`}`;
   };
+
+const commandTemplates: ReadonlyMap<unknown, string> = new Map([
+  ['START', 'start the maintenance command for {node}'],
+  ['DONE', 'finish the maintenance of {node}'],
+  ['FAILED', 'report a failed maintenance command for {node}'],
+]);
+
+export const proceedMaintenance: Phrase = (request) => {
+  const template = commandTemplates.get(request.input?.command);
+  if (!template) return controlMaintenance('continue')(request);
+  return request.input?.nodes ? fillTargets(template, request) : 'request the next node of a maintenance';
+};
 
 /** The first target of a rotation that has begun is the new version. */
 export const rotate =

@@ -56,7 +56,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   pauseStack: 'pause the syncs of {stack}',
   preflight: 'check the ports of {host}',
   pinService: 'pin {service}',
-  proceedMaintenance: special.controlMaintenance('continue'),
+  proceedMaintenance: special.proceedMaintenance,
   promoteNodes: 'promote {node} to manager',
   pruneHosts: 'prune {host}',
   rebalanceCluster: special.rebalance,

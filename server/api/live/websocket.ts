@@ -26,6 +26,7 @@ import {
 } from '../request-limits.ts';
 import { schema } from '../schema.ts';
 import type { TransportDeps } from '../transport-deps.ts';
+import { type ClusterFollower, createRebuildWatcher } from './follow-rebuilds.ts';
 import { getMaxChunks, limitIncompleteMessages, messageTooBig, tryAgainLater } from './message-limit.ts';
 import { createSubscribe, type SubscribeArgs } from './subscribe.ts';
 
@@ -68,6 +69,7 @@ type Connection = {
   requester: Requester | null;
   /** The message that is being handled. */
   message: MessageState;
+  follower: ClusterFollower;
 };
 
 export const createSocketEndpoint = ({
@@ -102,13 +104,7 @@ export const createSocketEndpoint = ({
   const maskResult = (result: ExecutionResult): ExecutionResult =>
     result.errors ? { ...result, errors: result.errors.map(mask) } : result;
 
-  /** A rebuild passes a name on to another cluster, so a subscription that used the name would fall silent. */
-  const followedClusters = new WeakMap<WebSocket, Set<string>>();
-  deps.rebuilds.onChange(() => {
-    for (const socket of sockets.clients)
-      if ([...(followedClusters.get(socket) ?? [])].some((id) => deps.rebuilds.find(id)?.isTakenOver))
-        socket.close(subscribeAgain, 'Cluster rebuilt');
-  });
+  const followClusters = createRebuildWatcher(deps);
 
   const server = makeServer<Record<string, unknown>, Connection>({
     connectionInitWaitTimeout: 5_000,
@@ -179,8 +175,7 @@ export const createSocketEndpoint = ({
             ...deps,
             ...caller,
             requestReconnect: (reason: string) => socket.close(tryAgainLater, reason),
-            onClusterResolved: (id: string) =>
-              followedClusters.set(socket, (followedClusters.get(socket) ?? new Set()).add(id)),
+            onClusterResolved: extra.follower.onClusterResolved,
           },
           wantsCursors: payload.extensions?.cursorUpdates === true,
           send: (payload) => {
@@ -209,7 +204,9 @@ export const createSocketEndpoint = ({
       credentials,
       requester: null,
       message: { bytes: 0 },
+      follower: followClusters(() => socket.close(subscribeAgain, 'Cluster rebuilt')),
     };
+    socket.once('close', connection.follower.stop);
     const maxBytes = (): number =>
       connection.requester ? getBodyLimits(deps.principals, connection.requester).stack : maxBodyBytes;
     limitIncompleteMessages(socket, stream, maxBytes, () =>

@@ -22,6 +22,9 @@ export const GuardEnum = builder.enumType('Guard', {
     },
     LAST_ACTIVE_NODE: { description: 'No Ready node would be ACTIVE.' },
     CONCURRENT_DRAIN: { description: 'Another operation drains nodes of this cluster.' },
+    COMMAND_RUNNING: {
+      description: 'The command of a maintenance was started for this node, and has not reported its end.',
+    },
     HOSTS_SKEP: { description: 'The Skep server runs on this node’s host.' },
     UNREACHABLE_MANAGER: { description: 'A manager is unreachable, and you would remove a reachable one.' },
     JOIN_ADDRESS_GONE: {

@@ -11,6 +11,7 @@ import type { Operation } from '../operation.ts';
 import { GuardEnum } from './enums.ts';
 import type { FieldsMatching } from './input-fields.ts';
 import { asOwnResponse, OperationRef } from './operation.ts';
+import { assertSucceeded } from './require-success.ts';
 
 type Types = typeof builder.$inferSchemaTypes;
 export type InputFields = PothosSchemaTypes.InputFieldBuilder<Types, 'InputObject'>;
@@ -35,7 +36,11 @@ const defineActionInput = (name: string, fields: (t: InputFields) => InputFieldM
       }),
       idempotencyKey: t.string({
         description:
-          'Makes retries safe: for 24 hours, the same key returns the same operation, without secrets. Per actor and mutation. Not with dryRun.',
+          'Makes retries safe: for 24 hours, the same key returns the same operation, without secrets. A retryable refusal releases the key. Per actor and mutation. Not with dryRun.',
+      }),
+      requireSuccess: t.boolean({
+        description:
+          'Makes every state but SUCCEEDED a GraphQL error with the HTTP status 409. An open operation gives STILL_RUNNING. Default false.',
       }),
       override: t.field({ type: [GuardEnum], description: 'Safety checks to skip. Requires a reason.' }),
     }),
@@ -48,7 +53,7 @@ export const deadlineFields = (t: InputFields) => ({
 });
 
 /** `references` has the original values of the input fields in which names were replaced by ids. */
-type MutationArgs = { input: object; references?: Record<string, unknown> };
+type MutationArgs = { input: { requireSuccess?: unknown }; references?: Record<string, unknown> };
 
 type MutationOptions<Schema extends z.ZodType, Fields> = {
   description: string;
@@ -74,13 +79,16 @@ const addMutation = <Response>(
       description: `${description}${implied} Permission: ${permission}.`,
       extensions: { actionPermission: permission },
       args: { input: t.arg({ type: input, required: true }) },
-      resolve: async (_, args: MutationArgs, { operations, requester, session }: Context) => {
+      resolve: async (_, args: MutationArgs, context: Context) => {
+        const { operations, requester, session } = context;
+        const { requireSuccess, ...input } = args.input;
         const { operation, secret } = await operations.perform(
           session === null ? requester : { ...requester, sessionId: session },
           name,
-          { ...args.input },
+          input,
           args.references,
         );
+        if (requireSuccess) assertSucceeded(context, operation);
         return toResponse({ operation: asOwnResponse(operation), secret });
       },
     }),

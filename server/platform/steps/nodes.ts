@@ -52,6 +52,8 @@ export const nodeCommands = {
     }),
   rollOneAtATime: () => change('rollMaintenance', ['skep maintenance roll NODE --max-unavailable 1']),
   showMaintenance: () => read(['skep maintenance show'], { view: stepView('MAINTENANCE') }),
+  execMaintenance: (operation: string) =>
+    change('proceedMaintenance', ['skep maintenance exec COMMAND', { operation }]),
   proceedMaintenance: (node: string) =>
     change('proceedMaintenance', ['skep maintenance proceed', node], { view: stepView('MAINTENANCE') }),
 };

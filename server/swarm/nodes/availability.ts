@@ -4,15 +4,20 @@
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { noEffect } from '../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
-import type { Availability } from '../clusters/observe/observation.ts';
+import { nodeSubject, withMessage } from '../../platform/finding.ts';
+import { viewStep } from '../../platform/next-step.ts';
+import { skep } from '../../platform/steps/skep.ts';
+import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import type { NodeChange, NodeUpdater } from './change.ts';
 import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
 import { type NodeEffectDeps, predictNodeEffect } from './node-effect.ts';
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
+import { createResponseCheck, type RespondingDeps } from './responding-nodes.ts';
 
 const inputSchema = nodesInputSchema.extend({ availability: z.enum(['ACTIVE', 'PAUSE', 'DRAIN']) });
 
@@ -39,6 +44,26 @@ export const setAvailability = (
     ({ availability }) => availability === desired,
   );
 
+/** A script that activates a node before its reboot has ended goes on to drain the next one. */
+const warnOfSilentNodes = async (
+  deps: RespondingDeps,
+  nodes: readonly NodeObservation[],
+): Promise<Warning[]> => {
+  const isResponding = createResponseCheck(deps);
+  const isUp = await Promise.all(nodes.map((node) => node.status.state !== 'DOWN' && isResponding(node)));
+  return nodes
+    .filter((_, index) => !isUp[index])
+    .map((node) =>
+      withMessage({
+        code: 'NODE_NOT_RESPONDING',
+        target: node.id,
+        title: `${node.hostname} does not respond, so it may not take tasks yet`,
+        subjects: [nodeSubject(node)],
+        nextSteps: [viewStep('Wait until it is healthy before you drain another node', skep.listNodes())],
+      }),
+    );
+};
+
 export const setNodeAvailabilityMutation = defineMutation(
   'setNodeAvailability',
   'node:availability',
@@ -50,7 +75,7 @@ export const setNodeAvailabilityAction = ({
   change,
   guards,
   ...deps
-}: NodeEffectDeps & { find: FindNodes; change: NodeUpdater; guards: DrainGuards }) =>
+}: NodeEffectDeps & RespondingDeps & { find: FindNodes; change: NodeUpdater; guards: DrainGuards }) =>
   defineAction({
     ...setNodeAvailabilityMutation,
     traits: { stackAccess: 'none', outOfService: {}, waitsForTasks: 'never' },
@@ -71,15 +96,15 @@ export const setNodeAvailabilityAction = ({
         targets.filter((node) => node.availability === availability),
       );
       const changed = targets.map((node) => ({ ...node, availability }));
-      const holds = targets
-        .filter((node) => availability === 'ACTIVE' && node.availability !== 'ACTIVE')
-        .flatMap((node) => deps.workload.checkHold(clusterId, node) ?? []);
+      const activated = targets.filter((node) => availability === 'ACTIVE' && node.availability !== 'ACTIVE');
+      const holds = activated.flatMap((node) => deps.workload.checkHold(clusterId, node) ?? []);
       if (availability !== 'DRAIN')
         return {
           guards: [
             ...holds,
             ...checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)),
           ],
+          warnings: await warnOfSilentNodes(deps, activated),
           effect:
             availability === 'ACTIVE'
               ? await predictNodeEffect(deps, clusterId, state.nodes, changed)

@@ -25,6 +25,9 @@ export const checkLastActiveNode = (
   const ids = new Set(targets.map(({ id }) => id));
   const before = nodes.filter(isSchedulable);
   const isLast = !before.some(({ id }) => !ids.has(id) && !leaving.has(id));
+  const isAnotherAway = nodes.some(
+    ({ id, availability }) => !ids.has(id) && (availability === 'ACTIVE' || leaving.has(id)),
+  );
   return isLast && before.some(({ id }) => ids.has(id))
     ? [
         {
@@ -32,6 +35,7 @@ export const checkLastActiveNode = (
           message: 'no Ready node would be ACTIVE, so no new task could start',
           title: 'no active node would be left to run tasks',
           nextSteps: [viewStep('Activate or add another node first', skep.listNodes())],
+          ...(isAnotherAway && { isTransient: true }),
         },
       ]
     : [];
@@ -112,6 +116,7 @@ export const createDrainGuards = ({
           ? [
               {
                 guard: 'CONCURRENT_DRAIN' as const,
+                isTransient: true,
                 message: `operation ${concurrent.id} (${concurrent.action}) is draining other nodes of this cluster; their tasks may move to these nodes`,
                 title: 'another operation is draining nodes of this cluster',
                 subjects: [

@@ -1,4 +1,4 @@
-// The updateNodeLabels action sets and removes node labels, leaving all other labels unchanged.
+// The updateNodeLabels action sets and removes node labels, or replaces all but those of pins.
 // https://docs.docker.com/engine/swarm/manage-nodes/#add-or-remove-label-metadata
 
 import * as z from 'zod';
@@ -10,6 +10,7 @@ import { noEffect } from '../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { writesTargetNodes } from '../../operations/writes.ts';
 import { protectsData } from '../clusters/cluster.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import type { NodeUpdater } from './change.ts';
 import { type CachedServices, isUnusedByConstraints, type LabelChange, withLabels } from './label-moves.ts';
@@ -64,15 +65,33 @@ const inputSchema = nodesInputSchema
       .nullish()
       .transform((list) => [...new Set(list ?? [])])
       .refine((keys) => !keys.some(isPinLabel), pinLabelIssue),
+    replace: optional(z.boolean(), false),
   })
-  .refine(({ set, remove }) => set.length + remove.length > 0, {
+  .refine(({ set, remove, replace }) => replace || set.length + remove.length > 0, {
     message: 'must have labels to set or remove',
     path: ['set'],
+  })
+  .refine(({ remove, replace }) => !replace || remove.length === 0, {
+    message: 'cannot be used with replace, which removes every label that is not in set',
+    path: ['remove'],
   })
   .refine(({ set, remove }) => !set.some(({ key }) => remove.includes(key)), {
     message: 'sets and removes the same key',
     path: ['remove'],
   });
+
+/** `replaced` has the keys that `replace` removes from each node. Validation reads them. */
+type LabelsPlan = LabelChange & { replace?: boolean; replaced?: Record<string, string[]> };
+
+const getNodeChange = ({ set, remove, replaced }: LabelsPlan, nodeId: string): LabelChange => ({
+  set,
+  remove: replaced?.[nodeId] ?? remove,
+});
+
+const listReplacedKeys = ({ labels }: NodeObservation, { set }: LabelChange): string[] => {
+  const kept = new Set(set.map(({ key }) => key));
+  return Object.keys(labels).filter((key) => !kept.has(key) && !isPinLabel(key));
+};
 
 export const hasLabels = (labels: Record<string, string>, { set, remove }: LabelChange): boolean =>
   set.every(({ key, value }) => labels[key] === value) && remove.every((key) => !Object.hasOwn(labels, key));
@@ -100,21 +119,24 @@ export const updateNodeLabelsAction = ({
     ...updateNodeLabelsMutation,
     traits: { stackAccess: 'none', outOfService: null, waitsForTasks: 'never' },
     namedTargets: toNamedNodeTargets,
-    resolve: async ({ set, remove, ...nodes }, requester) =>
-      resolveNodes(find, nodes, requester, { set, remove }),
+    resolve: async ({ set, remove, replace, ...nodes }, requester) =>
+      resolveNodes<LabelsPlan>(find, nodes, requester, { set, remove, ...(replace && { replace }) }),
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     writes: writesTargetNodes,
-    validate: async ({ clusterId, nodeIds, set, remove }, operation) => {
+    validate: async (plan, operation) => {
+      const { clusterId, nodeIds, set, remove, replace } = plan;
       const { dryRun } = operation;
       // Only the protection of a cluster can refuse the change, so a recent read is enough in other clusters.
-      const needsFreshRead = dryRun || protectsData(deps.clusters.find(clusterId));
+      const needsFreshRead = dryRun || replace || protectsData(deps.clusters.find(clusterId));
       const state = await (needsFreshRead
         ? change.readForChange(clusterId)
         : change.readRecentForChange(clusterId));
       const nodes = requireNodes(state, nodeIds);
+      if (replace)
+        plan.replaced = Object.fromEntries(nodes.map((node) => [node.id, listReplacedKeys(node, plan)]));
       predictUnchanged(
         operation,
-        nodes.filter(({ labels }) => hasLabels(labels, { set, remove })),
+        nodes.filter(({ id, labels }) => hasLabels(labels, getNodeChange(plan, id))),
       );
       const warnings = nodes.flatMap((node) =>
         remove
@@ -125,18 +147,22 @@ export const updateNodeLabelsAction = ({
             target: node.id,
           })),
       );
-      const relabelled = nodes.map((node) => withLabels(node, { set, remove }));
-      if (!dryRun && isUnusedByConstraints(deps.state, clusterId, { set, remove }))
+      const relabelled = nodes.map((node) => withLabels(node, getNodeChange(plan, node.id)));
+      const removed = [...new Set([...remove, ...Object.values(plan.replaced ?? {}).flat()])];
+      if (!dryRun && isUnusedByConstraints(deps.state, clusterId, { set, remove: removed }))
         return { warnings, effect: { ...noEffect, requested: { nodes: relabelled } } };
       const effect = await predictNodeEffect(deps, clusterId, state.nodes, relabelled);
       return { warnings, effect };
     },
     onlyCommands: true,
-    execute: (run, { clusterId, set, remove }) =>
+    execute: (run, plan) =>
       run.forEachTarget(
         async (target) => {
           if (target.id === null) return;
-          const isChanged = await updateLabels({ change }, run, clusterId, target.id, { set, remove });
+          const labels = getNodeChange(plan, target.id);
+          const isChanged =
+            labels.set.length + labels.remove.length > 0 &&
+            (await updateLabels({ change }, run, plan.clusterId, target.id, labels));
           if (!isChanged) markUnchanged(run, target);
         },
         { parallel: true },

@@ -2,6 +2,7 @@
 import { LRUCache } from 'lru-cache';
 import { type Order, sortedBy } from '../../platform/order.ts';
 import type { Cluster } from '../clusters/cluster.ts';
+import type { NodeHealth } from '../clusters/health/node-health.ts';
 import type { Availability, NodeRole, NodeState, Reachability } from '../clusters/observe/observation.ts';
 import { type NodeView, toNodeView } from './node.ts';
 
@@ -13,6 +14,7 @@ export type NodeFilter = {
   role?: readonly NodeRole[] | null;
   availability?: readonly Availability[] | null;
   state?: readonly NodeState[] | null;
+  health?: readonly NodeHealth['state'][] | null;
   reachability?: readonly Reachability[] | null;
   /** All labels must be present. A null value matches any value. */
   labels?: readonly { key: string; value?: string | null }[] | null;
@@ -35,6 +37,7 @@ export const matchesNodeFilter = (filter: NodeFilter | null | undefined, node: F
     isAllowed(filter.role, node.role) &&
     isAllowed(filter.availability, node.availability) &&
     isAllowed(filter.state, node.status.state) &&
+    isAllowed(filter.health, node.health?.state ?? 'UNKNOWN') &&
     (filter.reachability == null ||
       (node.managerStatus !== null && filter.reachability.includes(node.managerStatus.reachability))) &&
     (filter.labels ?? []).every(

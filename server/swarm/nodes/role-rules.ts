@@ -120,6 +120,7 @@ const checkQuorum = (
           'WOULD_LOSE_QUORUM',
           `without ${node.hostname}, only ${quorum.reachable} of ${quorum.managers} managers would be reachable; ${quorum.needed} are needed`,
           'bring the unreachable managers back first',
+          { isRetryable: true },
         );
     }
   }
@@ -159,6 +160,7 @@ export const checkDemotionRules = (
   if (unreachable.length > 0 && managers.some(isReachable))
     guards.push({
       guard: 'UNREACHABLE_MANAGER',
+      isTransient: true,
       message: `manager ${unreachable.map(({ hostname }) => hostname).join(', ')} is unreachable, and you would remove a reachable one`,
       title: 'you would remove a reachable manager while another is unreachable',
       subjects: unreachable.map((node) => nodeSubject(node, 'is an unreachable manager')),

@@ -1,19 +1,55 @@
 // Sends the operations of GraphiQL with the user's session: subscriptions over a WebSocket, the rest by POST.
 import type { GraphiQLProps } from 'graphiql';
-import { type ExecutionResult, getOperationAST, OperationTypeNode } from 'graphql';
-import { createClient } from 'graphql-ws/client';
-import { getSocketUrl } from '../live/transport.ts';
+import {
+  type DocumentNode,
+  type ExecutionResult,
+  getOperationAST,
+  OperationTypeNode,
+  print,
+  separateOperations,
+} from 'graphql';
+import { makeResumable } from '../../../client/make-resumable.ts';
+import { createSocket } from '../live/transport.ts';
 
-/** It connects for the first subscription. A reconnect would hide missed events, so the error is shown instead. */
-const socket = createClient({ url: getSocketUrl('/graphql'), retryAttempts: 0 });
+const ignore = (): void => undefined;
 
-export const fetcher: GraphiQLProps['fetcher'] = (params, { documentAST } = {}) => {
-  const operation = documentAST && getOperationAST(documentAST, params.operationName);
-  if (operation?.operation === OperationTypeNode.SUBSCRIPTION)
-    return socket.iterate(params) as AsyncIterable<ExecutionResult>;
-  return fetch('/graphql', {
+/** It connects for the first subscription. */
+const socket = createSocket({ onOpen: ignore, onDisconnect: ignore, onSessionEnd: () => location.reload() });
+
+const post = (params: object): Promise<ExecutionResult> =>
+  fetch('/graphql', {
     method: 'POST',
     headers: { 'content-type': 'application/json', accept: 'application/json' },
     body: JSON.stringify(params),
   }).then((response) => response.json());
+
+/** Each reconnect sends the variables again, so it continues from the cursor that they have by then. */
+const subscribe = async (
+  document: DocumentNode,
+  initialVariables: Record<string, unknown>,
+): Promise<AsyncIterableIterator<ExecutionResult>> => {
+  const { query, variables, splitEvent } = makeResumable(print(document), initialVariables);
+  variables.after ??=
+    ((await post({ query: '{ eventCursor }' })).data?.eventCursor as string | undefined) ?? null;
+  const results = socket.iterate({ query, variables }) as AsyncIterableIterator<ExecutionResult>;
+  // A generator could not be stopped while it waits for an event.
+  const iterator: AsyncIterableIterator<ExecutionResult> = {
+    next: async () => {
+      const item = await results.next();
+      if (item.done || !item.value.data) return item;
+      const { cursor, data } = splitEvent(item.value.data);
+      variables.after = cursor ?? variables.after;
+      return { value: { ...item.value, data: { ...data } } };
+    },
+    return: async () => (await results.return?.()) ?? { done: true, value: undefined },
+    [Symbol.asyncIterator]: () => iterator,
+  };
+  return iterator;
+};
+
+export const fetcher: GraphiQLProps['fetcher'] = (params, { documentAST } = {}) => {
+  const operation = documentAST && getOperationAST(documentAST, params.operationName);
+  if (!documentAST || operation?.operation !== OperationTypeNode.SUBSCRIPTION) return post(params);
+  const document = separateOperations(documentAST)[operation.name?.value ?? ''] ?? documentAST;
+  return subscribe(document, params.variables ?? {});
 };

@@ -10,8 +10,15 @@ export type MaintenanceOperation = MaintenancesQuery['operations']['edges'][numb
  * Whether the node is drained and waiting to continue. If it is waiting for a hook, the server refuses a
  * manual go-ahead.
  */
-const isAwaitingGoAhead = ({ phase, wentOn }: { phase: string; wentOn: string | null }): boolean =>
-  phase === 'GO_AHEAD' && wentOn === null;
+const isAwaitingGoAhead = ({
+  phase,
+  wentOn,
+  commandState,
+}: {
+  phase: string;
+  wentOn: string | null;
+  commandState?: string | null;
+}): boolean => phase === 'GO_AHEAD' && wentOn === null && commandState !== 'RUNNING';
 
 export type NodeProgress = {
   id: string;

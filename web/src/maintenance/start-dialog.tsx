@@ -22,6 +22,7 @@ import { emptyLoadBalancerDraft, LoadBalancerFields, toLoadBalancerInput } from 
 const proceedLabels: Readonly<Record<ProceedOn, string>> = {
   GO_AHEAD: 'until you choose Continue',
   RESTART: 'until Docker or the host has restarted',
+  REBOOT: 'until the host has rebooted',
   HOOK: 'until an HTTP hook answers',
   NONE: 'not at all',
 };

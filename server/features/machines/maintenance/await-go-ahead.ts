@@ -1,12 +1,14 @@
-// Waits for a drained node's go-ahead: a user's confirmation, a hook's response, or an observed restart of
-// its engine.
+// Waits for a drained node's go-ahead: a user's confirmation, a hook's response, the end of a client's command, or an
+// observed restart.
 
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { callHook } from './call-hook.ts';
+import { describeCommand } from './commands.ts';
 import type { MaintenanceDeps } from './deps.ts';
+import { createRebootDetector } from './detect-reboot.ts';
 import { detectRestart } from './detect-restart.ts';
 import type { MaintainedNode, MaintenancePlan } from './plan.ts';
 import { explainQuorumLoss } from './rules.ts';
@@ -32,28 +34,34 @@ const detectOwnRestart = async (
 };
 
 /**
- * Another manager may have failed during the drain. The hook will stop this node, so it is not called until
- * quorum holds without the node.
- * @returns false if cancelled.
+ * Another manager may have failed during the drain. A hook or a command will stop this node, so neither starts until
+ * the quorum holds without the node.
+ * @returns the reason to wait, or null.
  */
-const waitForSpareQuorum = async (
+export const explainMissingQuorum = async (
   { read }: MaintenanceDeps,
-  run: Run,
   { clusterId }: MaintenancePlan,
-  nodeId: string,
+  { nodeId, work }: MaintainedNode,
+): Promise<string | null> => {
+  if (work.causesOutage) return null;
+  const state = await read.fresh(clusterId).catch(catchFailure);
+  if (state instanceof Failure) return state.message;
+  const node = state.nodes.find(({ id }) => id === nodeId);
+  return node ? explainQuorumLoss(state.nodes, node) : null;
+};
+
+/** @returns false if cancelled. */
+const waitForSpareQuorum = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+  node: MaintainedNode,
   updateStep: UpdateStep,
 ): Promise<boolean> => {
   await waitFor<true>(
     run,
     async () => {
-      if (run.cancel.aborted) return true;
-      const state = await read.fresh(clusterId).catch(catchFailure);
-      if (state instanceof Failure) {
-        updateStep(`the hook is not called yet: ${state.message}`);
-        return null;
-      }
-      const node = state.nodes.find(({ id }) => id === nodeId);
-      const reason = node ? explainQuorumLoss(state.nodes, node) : null;
+      const reason = run.cancel.aborted ? null : await explainMissingQuorum(deps, plan, node);
       if (reason === null) return true;
       updateStep(`the hook is not called yet: ${reason}`);
       return null;
@@ -67,19 +75,24 @@ const waitForSpareQuorum = async (
 const describeWait = (
   { clusters }: MaintenanceDeps,
   run: Run,
-  { clusterId, proceed, works }: MaintenancePlan,
-  nodeId: string,
-  name: string,
+  { clusterId, proceed }: MaintenancePlan,
+  node: MaintainedNode,
 ): string => {
+  const { nodeId, target, work } = node;
+  const { name } = target;
   const availability = clusters.find(clusterId)?.nodes.get(nodeId)?.availability ?? 'DRAIN';
-  const keepsTasks = works[nodeId]?.skipsDrain;
+  const keepsTasks = work.skipsDrain;
   const state = keepsTasks ? 'is ready to restart' : 'is drained';
   if (availability !== 'DRAIN' && !keepsTasks) {
     const message = `someone set ${name} to ${availability} during its maintenance, so it may run tasks again`;
     run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
     return `${message}; before you work on it, run: docker node update --availability drain ${quoteForShell(name.startsWith('-') ? nodeId : name)}`;
   }
-  const { absence, engineStart } = works[nodeId] ?? {};
+  const command = describeCommand(node);
+  if (command !== null) return `${name} ${state}, and ${command}`;
+  if (proceed === 'REBOOT')
+    return `${name} ${state} and continues after its reboot; if it needs none, run: skep maintenance proceed ${quoteForShell(name)}`;
+  const { absence, engineStart } = work;
   const prefix = absence ? `${name} was unreachable, but its engine did not restart; it` : name;
   return proceed === 'GO_AHEAD'
     ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${quoteForShell(name)}`
@@ -89,7 +102,7 @@ const describeWait = (
 /**
  * Waits without a timeout.
  * @returns the reason for proceeding, or null if cancelled.
- * @throws Failure HOOK_FAILED
+ * @throws Failure HOOK_FAILED, or NOT_BACK after a reboot
  */
 export const awaitGoAhead = (
   deps: MaintenanceDeps,
@@ -104,22 +117,26 @@ export const awaitGoAhead = (
       const { nodeId, work } = node;
       const { name } = node.target;
       if (work.wentOn) return work.wentOn.why;
-      if (plan.proceed === 'NONE') return 'no go-ahead needed';
+      if (plan.proceed === 'NONE' && !work.command) return 'no go-ahead needed';
       if (plan.proceed === 'HOOK') {
         const restart = await detectOwnRestart(deps, run, plan, node);
         if (restart !== null) return restart;
-        if (!work.causesOutage && !(await waitForSpareQuorum(deps, run, plan, nodeId, updateStep)))
-          return null;
+        if (!(await waitForSpareQuorum(deps, run, plan, node, updateStep))) return null;
         updateStep(`hook ${plan.hook} was called for ${name}`);
         return callHook(deps, run, plan, { nodeId, name }, 'DRAINED');
       }
       const connection = deps.agentConnections.get(deps.hosts.findByMember(nodeId)?.id ?? '');
+      const detectReboot = createRebootDetector(deps, run, plan, node);
       const result = await waitFor<string>(
         run,
         async () => {
           if (run.cancel.aborted) return 'cancelled';
           if (work.wentOn) return work.wentOn.why;
-          updateStep(describeWait(deps, run, plan, nodeId, name));
+          const hasCommandSucceeded = !work.command || work.command.state === 'SUCCEEDED';
+          if (hasCommandSucceeded && plan.proceed === 'NONE') return 'its command succeeded';
+          updateStep(describeWait(deps, run, plan, node));
+          if (!hasCommandSucceeded) return null;
+          if (plan.proceed === 'REBOOT') return detectReboot();
           return plan.proceed === 'RESTART'
             ? detectRestart(deps, plan, node, run.resumed || !connection || connection.ended.aborted)
             : null;

@@ -16,22 +16,16 @@ import { Failure } from '../../../platform/failure.ts';
 import { listPublishedPorts, listServedPorts } from '../../../swarm/services/published-ports.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { MaintenanceDeps } from './deps.ts';
+import { findNodeAddress } from './node-address.ts';
 import { defaultWorkloadDeadlineSeconds, type MaintainedNode, type MaintenancePlan } from './plan.ts';
 
 const pollIntervalMs = 500;
 /** How long a maintenance without a settle time waits before it warns and continues. */
 const warnAfterSeconds = 30;
 
-const locateNode = (
-  { hosts, clusters }: MaintenanceDeps,
-  clusterId: string,
-  nodeId: string,
-): ProbedNode | null => {
-  const address =
-    hosts.findByMember(nodeId)?.report?.swarm?.nodeAddress ||
-    clusters.find(clusterId)?.nodes.get(nodeId)?.status.address;
-  // Docker may list a leader at 0.0.0.0, where a sender would reach itself.
-  return address && address !== '0.0.0.0' ? { clusterId, nodeId, address } : null;
+const locateNode = (deps: MaintenanceDeps, clusterId: string, nodeId: string): ProbedNode | null => {
+  const address = findNodeAddress(deps, clusterId, nodeId);
+  return address ? { clusterId, nodeId, address } : null;
 };
 
 /** Sets `work.openPorts`, unless an earlier server process has done so. */

@@ -93,6 +93,17 @@ const describeEngineChange = ({
   return ` with Engine ${after} (${before === after ? 'unchanged' : `was ${before}`})`;
 };
 
+export const createNotBackFailure = (
+  { backDeadlineSeconds }: MaintenancePlan,
+  { target: { name }, work }: MaintainedNode,
+  reason: string,
+): Failure =>
+  new Failure(
+    'NOT_BACK',
+    `${name} did not come back within ${backDeadlineSeconds} seconds${work.skipsDrain ? '' : ' and stays in drain'}: ${reason}`,
+    `bring it back${work.skipsDrain ? '' : sh`, then run: skep node update --availability active ${name}`}. Start the maintenance again for the remaining nodes`,
+  );
+
 /**
  * @returns false if the operation was cancelled first.
  * @throws Failure NOT_BACK at the deadline, or NODE_NOT_FOUND.
@@ -101,9 +112,10 @@ export const waitForRecovery = (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  { nodeId, target: { name }, work }: MaintainedNode,
+  node: MaintainedNode,
 ): Promise<boolean> =>
-  run.step('back', nodeId, async (updateStep) => {
+  run.step('back', node.nodeId, async (updateStep) => {
+    const { nodeId, target, work } = node;
     const from = new Date(work.wentOn?.at ?? work.since);
     const deadline = extendAfterRestart(run, computeDeadline(run.clock, from, plan.backDeadlineSeconds));
     let reason = 'it was not checked';
@@ -119,15 +131,10 @@ export const waitForRecovery = (
       },
       { deadline, intervalMs: pollIntervalMs },
     );
-    if (observedAt === null)
-      throw new Failure(
-        'NOT_BACK',
-        `${name} did not come back within ${plan.backDeadlineSeconds} seconds${work.skipsDrain ? '' : ' and stays in drain'}: ${reason}`,
-        `bring it back${work.skipsDrain ? '' : sh`, then run: skep node update --availability active ${name}`}. Start the maintenance again for the remaining nodes`,
-      );
+    if (observedAt === null) throw createNotBackFailure(plan, node, reason);
     if (observedAt === 'cancelled') return false;
     run.observed(observedAt);
     recordEngineVersion(deps, plan, nodeId, work);
-    updateStep(`${name} is back${describeEngineChange(work)}`);
+    updateStep(`${target.name} is back${describeEngineChange(work)}`);
     return true;
   });

@@ -1,6 +1,7 @@
 // The dependencies of a rolling maintenance.
 
 import type { DataPathChecker } from '../../../hosts/preflight/check-data-paths.ts';
+import type { Operations } from '../../../operations/operations.ts';
 import type { DrainDeps } from '../../../swarm/drain/drain-plan.ts';
 import type { MembershipDeps } from '../../../swarm/membership/deps.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
@@ -9,6 +10,8 @@ import type { MaintenanceHooks } from './hooks.ts';
 
 export type MaintenanceDeps = DrainDeps &
   MembershipDeps & {
+    /** A getter, because the operations are created from their actions, including these. */
+    operations: () => Operations;
     hooks: MaintenanceHooks;
     engineOutages: EngineOutages;
     dataTracker: DataTracker;

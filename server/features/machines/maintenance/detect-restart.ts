@@ -18,20 +18,23 @@ export const recordRestartMarkers = (
   work.raftIndex = Math.max(0, ...nodes.map(({ version }) => version));
 };
 
-const findRestartProof = (
-  { hosts, engineOutages }: MaintenanceDeps,
-  { nodeId, work }: MaintainedNode,
-): string | null => {
+export const hasRebooted = ({ hosts }: MaintenanceDeps, { nodeId, work }: MaintainedNode): boolean => {
+  const bootId = hosts.findByMember(nodeId)?.report?.bootId ?? null;
+  return work.bootId !== null && bootId !== null && bootId !== work.bootId;
+};
+
+const findRestartProof = (deps: MaintenanceDeps, node: MaintainedNode): string | null => {
+  if (hasRebooted(deps, node)) return 'its machine restarted';
+  const { hosts, engineOutages } = deps;
+  const { nodeId, work } = node;
   const host = hosts.findByMember(nodeId);
-  const bootId = host?.report?.bootId ?? null;
-  if (work.bootId !== null && bootId !== null && bootId !== work.bootId) return 'its machine restarted';
   const engineVersion = host?.report?.engine?.version;
   if (work.engineVersion && engineVersion && engineVersion !== work.engineVersion)
     return `its engine now has version ${engineVersion}`;
   const engineStart = host?.report?.engineStart;
   if (work.engineStart && engineStart && engineStart.marker !== work.engineStart.marker)
     return 'its engine restarted';
-  return host && engineOutages.hasOutageSince(host.id, new Date(work.since))
+  return host && engineOutages.hasOutageSince(host.id, new Date(work.command?.startedAt ?? work.since))
     ? 'its agent reported that its engine was away'
     : null;
 };

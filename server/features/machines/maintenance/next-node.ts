@@ -11,6 +11,7 @@ import type { NodeObservation } from '../../../swarm/clusters/observe/observatio
 import { assertNotCopied } from '../../../swarm/nodes/copied-nodes.ts';
 import { inRequestOrder } from '../../../swarm/nodes/plan.ts';
 import { explainSharedServices } from './await-services.ts';
+import { explainWaitForClient } from './commands.ts';
 import { explainBlockedMoves } from './concurrent-moves.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain, validateNode } from './outage.ts';
@@ -121,7 +122,7 @@ const reserveNode = async (
     assertNotCopied(deps, node.id);
     const reason =
       isManagerNode(node) === isManager
-        ? checkNodeCanStart(deps, run, plan, nodes, node)
+        ? (explainWaitForClient(deps, run.operation, plan) ?? checkNodeCanStart(deps, run, plan, nodes, node))
         : `the role of ${node.hostname} has just changed`;
     if (reason !== null || plan.paused || isCancelledOrFailed(run)) {
       releaseLocks();
@@ -139,6 +140,7 @@ const reserveNode = async (
       engineVersionBefore: node.engineVersion,
       bootId: null,
       wentOn: null,
+      ...(plan.withCommands && { command: { state: 'PENDING' } }),
     };
     plan.works[node.id] = work;
     return { node: { nodeId: node.id, target, work }, releaseAvailabilityLock, release };
@@ -156,6 +158,8 @@ const tryReserveNextNode = async (
   const pending = run.operation.targets.filter(({ state }) => state === 'PENDING');
   if (pending.length === 0 || isCancelledOrFailed(run)) return 'END';
   if (plan.paused) return `paused by ${plan.paused.by}; to continue, run skep maintenance resume`;
+  const clientWait = explainWaitForClient(deps, run.operation, plan);
+  if (clientWait !== null) return clientWait;
   try {
     const { nodes } = await deps.change.readForChange(plan.clusterId);
     const missing = pending.find(({ id }) => !nodes.some((node) => node.id === id));

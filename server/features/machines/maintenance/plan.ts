@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { EngineStartReport } from '../../../../protocol/report.ts';
 import type { ProbedPort } from '../../../hosts/preflight/published-ports.ts';
 import { optional } from '../../../operations/input.ts';
-import type { Target } from '../../../operations/operation.ts';
+import type { Operation, Target } from '../../../operations/operation.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import type { Availability } from '../../../swarm/clusters/observe/observation.ts';
 import type { Baseline } from '../../../swarm/drain/baseline.ts';
@@ -14,7 +14,7 @@ import { nodesInputSchema } from '../../../swarm/nodes/plan.ts';
 import type { DataHome } from '../../../swarm/services/data/inventory/homes.ts';
 
 /** What a drained node waits for. */
-export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE'] as const;
+export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE', 'REBOOT'] as const;
 type ProceedOn = (typeof proceedKinds)[number];
 
 export const maintenancePhases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE', 'WORKLOAD', 'TRAFFIC'] as const;
@@ -61,6 +61,7 @@ export const maintenanceInputSchema = z
     graceful: optional(z.boolean(), false),
     rebalance: optional(z.boolean(), false),
     managersFirst: optional(z.boolean(), false),
+    withCommands: optional(z.boolean(), false),
   })
   .refine(({ nodes, selector: selected }) => (nodes == null) !== (selected == null), {
     message: 'must have either nodes or a selector',
@@ -69,8 +70,25 @@ export const maintenanceInputSchema = z
   .refine(({ proceed, hook }) => (proceed === 'HOOK') === (hook != null), {
     message: 'is required with proceed: HOOK, and not allowed otherwise',
     path: ['hook'],
+  })
+  .refine(({ proceed, withCommands }) => !withCommands || proceed !== 'HOOK', {
+    message: 'cannot be used with a hook',
+    path: ['withCommands'],
   });
 export type MaintenanceInput = z.infer<typeof maintenanceInputSchema>;
+
+export const commandStates = ['PENDING', 'RUNNING', 'SUCCEEDED', 'FAILED'] as const;
+
+/** The command that a client runs for a node. */
+export type NodeCommand = {
+  state: (typeof commandStates)[number];
+  /** The START that was given this node, and its actor. */
+  startedBy?: { operationId: string; name: string };
+  startedAt?: string;
+  endedAt?: string;
+  /** Why it counts as failed, as a clause after "its command". */
+  cause?: string;
+};
 
 /** The stored state of a node during or after its maintenance. Times are ISO 8601. */
 export type NodeMaintenance = {
@@ -119,6 +137,8 @@ export type NodeMaintenance = {
   /** The overlay network before the drain: the tested peers, and the keys of network-check.ts that worked or failed. */
   network?: { peerIds: string[]; working: string[]; unknownTasks: string[] };
   hasReturnHookSucceeded?: boolean;
+  /** Only in a maintenance with commands. */
+  command?: NodeCommand;
 };
 
 /** A node whose maintenance has started. */
@@ -141,6 +161,8 @@ export type MaintenancePlan = GracefulPlan & {
   workloadDeadlineSeconds?: number;
   rebalance?: boolean;
   managersFirst?: boolean;
+  /** A client asks for each node, and runs a command for it (commands.ts). */
+  withCommands?: boolean;
   /** The ids of the servers that ran when the maintenance started. */
   runningAtStart?: string[];
   /** Where each service had its local data when the maintenance first saw it run, by service id. */
@@ -150,3 +172,13 @@ export type MaintenancePlan = GracefulPlan & {
   /** The state of each started node, by node id. */
   works: Record<string, NodeMaintenance>;
 };
+
+/**
+ * Returns the plan of a rolling maintenance. For an open operation, this is the same object that its
+ * execution uses.
+ */
+export const getMaintenancePlan = ({
+  action,
+  plan,
+}: Pick<Operation, 'action' | 'plan'>): MaintenancePlan | null =>
+  action === 'rollMaintenance' && plan != null ? (plan as MaintenancePlan) : null;

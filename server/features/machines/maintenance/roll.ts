@@ -16,8 +16,10 @@ import { rebalanceServices } from '../rebalance/execute.ts';
 import { assertCanRebalance } from '../rebalance/plan.ts';
 import { warnOfUnavailableNodes } from './already-unavailable.ts';
 import type { MaintenanceDeps } from './deps.ts';
+import { assertBootIdsKnown } from './detect-reboot.ts';
 import { maintainNode } from './maintain.ts';
 import { type NodeReservation, resumeReservation, waitForNextNode } from './next-node.ts';
+import { warnOfOtherMaintenances } from './other-maintenances.ts';
 import { validateNode } from './outage.ts';
 import { defaultWorkloadDeadlineSeconds, type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
 import { previewMaintenance } from './preview.ts';
@@ -116,10 +118,11 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       },
       services: { targets: 'any' },
     }),
-    validate: async ({ clusterId, nodeIds, graceful, rebalance }, operation) => {
+    validate: async ({ clusterId, nodeIds, graceful, rebalance, proceed }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = requireNodes({ ...state, nodes }, nodeIds);
       if (targets.some(({ availability }) => availability !== 'DRAIN')) deps.change.assertAllowed(clusterId);
+      if (proceed === 'REBOOT') assertBootIdsKnown(deps, targets);
       if (rebalance) assertCanRebalance(deps, { id: clusterId }, operation.actor);
       const managers = targets.filter(({ role }) => role === 'MANAGER');
       const before = getCurrentQuorum(nodes);
@@ -153,6 +156,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
             : []),
           ...getFaultToleranceWarnings(nodes, targets),
           ...warnOfUnavailableNodes(deps, clusterId, nodes, targets),
+          ...warnOfOtherMaintenances(deps, operation),
         ],
       };
     },

@@ -59,6 +59,7 @@ export const validateFaultTolerance = (nodes: readonly NodeObservation[], node: 
     ? [
         {
           guard: 'NO_FAULT_TOLERANCE',
+          isTransient: true,
           message: `${formatHostnames(missing)} of ${managers} managers cannot be reached; while ${node.hostname} is down too, ${tolerates < 0 ? 'quorum is lost' : 'no other manager may fail'}`,
           title: `while ${node.hostname} is down, ${tolerates < 0 ? 'quorum is lost' : 'no other manager may fail'}`,
           subjects: missing.map((other) => nodeSubject(other, 'is an unreachable manager')),

@@ -56,6 +56,7 @@ export const resolveMaintenanceNodes = (
       graceful: input.graceful,
       rebalance: input.rebalance,
       managersFirst: input.managersFirst,
+      ...(input.withCommands && { withCommands: true }),
       paused: null,
       works: {},
     },

@@ -6,7 +6,7 @@ import type { Operation } from '../../../operations/operation.ts';
 import { type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
-import { getMaintenancePlan } from '../../machines/maintenance/control.ts';
+import { getMaintenancePlan } from '../../machines/maintenance/plan.ts';
 import type { DetectedProblem } from './problem.ts';
 
 /** A node, and the operation that works on it. */
@@ -24,14 +24,14 @@ export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): Nex
   if (!plan) return null;
   const { proceed, works } = plan;
   const work = works[id];
-  if (work?.phase !== 'GO_AHEAD' || work.wentOn || (proceed !== 'GO_AHEAD' && proceed !== 'RESTART'))
-    return null;
-  return viewStep(
-    proceed === 'RESTART'
-      ? `Update and restart ${hostname}; the maintenance then continues by itself`
-      : `Update ${hostname}, then continue the maintenance`,
-    proceed === 'RESTART' ? skep.showMaintenance() : skep.proceedMaintenance(hostname),
-  );
+  if (work?.phase !== 'GO_AHEAD' || work.wentOn) return null;
+  if (work.command && work.command.state !== 'SUCCEEDED')
+    return viewStep(`See the state of the command for ${hostname}`, skep.showMaintenance());
+  if (proceed === 'GO_AHEAD')
+    return viewStep(`Update ${hostname}, then continue the maintenance`, skep.proceedMaintenance(hostname));
+  if (work.command || (proceed !== 'RESTART' && proceed !== 'REBOOT')) return null;
+  const text = `Update and restart ${hostname}; the maintenance then continues by itself`;
+  return viewStep(text, skep.showMaintenance());
 };
 
 /** @returns null unless a pin or the maintenance keeps the service's tasks for the node. */

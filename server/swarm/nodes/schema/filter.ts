@@ -4,6 +4,7 @@ import { builder } from '../../../graphql/builder.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
 import type { nodeOrderFields } from '../list.ts';
 import { AvailabilityEnum, NodeStateEnum, ReachabilityEnum } from './enums.ts';
+import { HealthStateEnum } from './health.ts';
 
 const LabelFilter = builder.inputType('LabelFilter', {
   description: 'Matches a label by its key, and optionally its value.',
@@ -21,6 +22,7 @@ export const NodeFilterInput = builder.inputType('NodeFilter', {
     role: t.field({ type: [NodeRoleEnum] }),
     availability: t.field({ type: [AvailabilityEnum] }),
     state: t.field({ type: [NodeStateEnum] }),
+    health: t.field({ type: [HealthStateEnum], description: 'The state of `Node.health`.' }),
     reachability: t.field({ type: [ReachabilityEnum], description: 'Only managers have a reachability.' }),
     labels: t.field({ type: [LabelFilter], description: 'Node labels. All must match.' }),
   }),

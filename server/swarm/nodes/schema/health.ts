@@ -10,7 +10,7 @@ import {
   summarizeHealth,
 } from '../../clusters/health/node-health.ts';
 
-const HealthStateEnum = builder.enumType('HealthState', {
+export const HealthStateEnum = builder.enumType('HealthState', {
   description: 'Whether a node works.',
   values: toEnumValues(healthStates),
 });

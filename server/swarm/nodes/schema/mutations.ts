@@ -19,15 +19,19 @@ operationMutation(demoteNodesMutation, {
 });
 operationMutation(setNodeAvailabilityMutation, {
   description:
-    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Safety checks: LOCAL_DATA for a node that replaceHost holds back; LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP.',
+    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Safety checks: LOCAL_DATA for a node that replaceHost holds back; LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP. Warning: NODE_NOT_RESPONDING for a node that you activate.',
   fields: (t) => ({ ...nodesFields(t), availability: t.field({ type: AvailabilityEnum, required: true }) }),
 });
 operationMutation(updateNodeLabelsMutation, {
   description:
-    'Sets and removes node labels. Other labels stay. Warnings: LABEL_NOT_SET (a label to remove does not exist); LOCAL_DATA, UNPLACEABLE and PREVIEW_INCOMPLETE as for a drain; TASKS_MOVE (the node no longer meets a service’s constraint `node.labels.key == value` or `!=`, so this many tasks move); WORKLOAD_UNKNOWN (Skep could not check that).',
+    'Sets and removes node labels. Other labels stay, unless you set `replace`. Warnings: LABEL_NOT_SET (a label to remove does not exist); LOCAL_DATA, UNPLACEABLE and PREVIEW_INCOMPLETE as for a drain; TASKS_MOVE (the node no longer meets a service’s constraint `node.labels.key == value` or `!=`, so this many tasks move); WORKLOAD_UNKNOWN (Skep could not check that).',
   fields: (t) => ({
     ...nodesFields(t),
     set: t.field({ type: [LabelInput], description: 'If a key appears twice, the last one counts.' }),
     remove: t.stringList({ description: 'Keys of the labels to remove.' }),
+    replace: t.boolean({
+      description:
+        'Also removes every label that is not in `set`, which may then be empty. The labels of pins, `skep.pin.*`, stay. Not with `remove`. Default false.',
+    }),
   }),
 });

@@ -235,7 +235,7 @@ it.skipIf(postgresLacks('a lock that all writes wait for'))(
       'health of all nodes is unknown',
     );
     await until(() => connections.includes(false), 'the subscriber is disconnected');
-    const stream = await fetch(url, {
+    const stream = fetch(url, {
       method: 'POST',
       headers: {
         authorization: `Bearer ${adminKey}`,
@@ -244,7 +244,8 @@ it.skipIf(postgresLacks('a lock that all writes wait for'))(
       },
       body: JSON.stringify({ query }),
     });
-    expect(await stream.text()).toMatch(/"code":"DATABASE_UNAVAILABLE".*"retryable":true/);
+    // A client of server-sent events reconnects only after a broken stream.
+    await expect(stream.then((response) => response.text())).rejects.toThrow(/terminated|fetch failed/);
 
     lock.close();
     await until(

@@ -1,7 +1,9 @@
 // Requests the syncs of followStack and syncRepository, waits for them, and reports each as a target.
 import { shortenCommitId } from '../../../../../shared/git-wording.ts';
 import type { Run, UpdateStep } from '../../../../operations/action.ts';
+import type { Operation } from '../../../../operations/operation.ts';
 import type { Operations } from '../../../../operations/operations.ts';
+import { mergeGuards } from '../../../../operations/validation.ts';
 import { waitFor } from '../../../../operations/wait.ts';
 import {
   Failure,
@@ -69,16 +71,14 @@ const findFailure = ({ stack, status: { request, attempt } }: GitSource): Failur
     ? toFailureInfo(new Failure('CANCELLED', `the sync of ${stack} gave way to a newer commit`))
     : (attempt?.issue?.failure ?? null));
 
-/** The issue of a sync that waits has the code FORBIDDEN, from which a script could not tell that data is at risk. */
-const findTargetCode = async (
-  deps: Deps,
-  { status }: GitSource,
-  { code }: FailureInfo,
-): Promise<FailureCode> => {
-  const operationId = code === 'FORBIDDEN' && !status.request?.failure ? status.attempt?.operationId : null;
-  const deployment = operationId ? await deps.operations().find(operationId) : null;
-  return deployment?.failure?.code === 'LOCAL_DATA' ? 'LOCAL_DATA' : code;
+const findDeployment = async (deps: Deps, { status }: GitSource): Promise<Operation | null> => {
+  const operationId = status.request?.failure ? null : status.attempt?.operationId;
+  return operationId ? deps.operations().find(operationId) : null;
 };
+
+/** The issue of a sync that waits has the code FORBIDDEN, from which a script could not tell that data is at risk. */
+const toTargetCode = ({ code }: FailureInfo, deployment: Operation | null): FailureCode =>
+  code === 'FORBIDDEN' && deployment?.failure?.code === 'LOCAL_DATA' ? 'LOCAL_DATA' : code;
 
 const cancelSync = async (deps: Deps, { id, status }: GitSource): Promise<void> => {
   const failure = toFailureInfo(new Failure('CANCELLED', 'the sync was cancelled'));
@@ -100,11 +100,15 @@ const waitForSync = async (deps: Deps, run: Run, stack: string, updateStep: Upda
   };
   const source = await waitFor(run, poll, { timeoutMs: Infinity });
   const failure = source && findFailure(source);
-  if (source && failure)
-    throw new Failure(await findTargetCode(deps, source, failure), failure.message, failure.hint, {
+  if (source && failure) {
+    const deployment = await findDeployment(deps, source);
+    const guards = deployment?.guards.filter(({ guard }) => guard === failure.code) ?? [];
+    run.operation.guards = mergeGuards([...run.operation.guards, ...guards]);
+    throw new Failure(toTargetCode(failure, deployment), failure.message, failure.hint, {
       ...pickFindingDetails(failure),
       ...(failure.task && { task: failure.task }),
     });
+  }
   for (const warning of source ? listDifferenceWarnings(deps, source) : []) run.warn(warning);
 };
 

@@ -87,7 +87,7 @@ const checkSettings = (
     // The git server learns a new deploy key only after this operation has returned it.
     if (addsDeployKey(pending) && error.kind === 'ACCESS_DENIED') return after;
     throw new Failure('FETCH_FAILED', `${after.name} ${outcome}: ${error.message}`, getCheckHint(error), {
-      isPermanent: !transientKinds.has(error.kind),
+      isRetryable: transientKinds.has(error.kind),
     });
   });
 };

@@ -4,13 +4,10 @@ import { builder } from '../../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../../operations/schema/operation-mutation.ts';
 import { NodeRoleEnum } from '../../../../swarm/clusters/schema/enums.ts';
 import { LabelInput } from '../../../../swarm/nodes/schema/inputs.ts';
-import {
-  pauseMaintenanceMutation,
-  proceedMaintenanceMutation,
-  resumeMaintenanceMutation,
-} from '../control.ts';
+import { pauseMaintenanceMutation, resumeMaintenanceMutation } from '../control.ts';
+import { proceedMaintenanceMutation } from '../proceed.ts';
 import { rollMaintenanceMutation } from '../roll.ts';
-import { ProceedOnEnum } from './enums.ts';
+import { CommandEventEnum, ProceedOnEnum } from './enums.ts';
 
 const MaintenanceSelector = builder.inputType('MaintenanceSelector', {
   description: 'Nodes that match all of these when the operation is created.',
@@ -62,6 +59,10 @@ operationMutation(rollMaintenanceMutation, {
       description:
         'Take the managers before the workers, as an upgrade of Docker Engine needs. Default false.',
     }),
+    withCommands: t.boolean({
+      description:
+        'You run a command for each node, and report it with `command` of `proceedMaintenance`. No node is drained before you ask for it. With REBOOT, a command that no reboot follows within five minutes has failed. Default false.',
+    }),
     graceful: t.boolean({
       description:
         'Move tasks before each drain, as `drainNodes` does. A service with local data is pinned to its node instead, so it stops and returns with the node. Default false.',
@@ -70,10 +71,15 @@ operationMutation(rollMaintenanceMutation, {
 });
 operationMutation(proceedMaintenanceMutation, {
   description:
-    'Gives drained nodes of a rolling maintenance the go-ahead: the work on their hosts is done. For a named node whose services are not complete yet, it ends that wait if you override WORKLOAD_INCOMPLETE. Codes: NOT_WAITING (the node does not wait for it), NOT_CANCELLABLE (the maintenance has ended).',
+    'Gives drained nodes of a rolling maintenance the go-ahead: the work on their hosts is done. For a named node whose services are not complete yet, it ends that wait if you override WORKLOAD_INCOMPLETE. Codes: NOT_WAITING (the node does not wait for it), NOT_CANCELLABLE (the maintenance has ended), COMMAND_FAILED. Safety check: COMMAND_RUNNING.',
   fields: (t) => ({
     ...controlFields(t),
     nodes: t.field({ type: ['NodeRef'], description: 'Default: all nodes that wait for a go-ahead.' }),
+    command: t.field({
+      type: CommandEventEnum,
+      description:
+        'In a maintenance with commands: reports on a command instead of giving the go-ahead. It fails if the maintenance has failed. A START cancels an earlier one that still waits.',
+    }),
   }),
 });
 operationMutation(pauseMaintenanceMutation, {

@@ -11,8 +11,8 @@ import { computeQuorum, isRaftMember, isReachable } from '../../../clusters/heal
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import { suggestMaintenance } from '../../../nodes/impact/remedies.ts';
 import { toNodeReference } from '../../../nodes/node-reference.ts';
-import type { RespondingDeps } from './responding-nodes.ts';
-import { createResponseCheck } from './responding-nodes.ts';
+import type { RespondingDeps } from '../../../nodes/responding-nodes.ts';
+import { createResponseCheck } from '../../../nodes/responding-nodes.ts';
 
 /** With fewer managers, every reboot interrupts the quorum, and no wait can change that. */
 const minManagers = 3;
@@ -44,6 +44,7 @@ export const checkManagerQuorum = async (
   return [
     withMessage({
       guard: 'PROTECTED_SERVICE',
+      isTransient: true,
       title: `the managers would lose their quorum if ${indispensable.hostname} were restarted now`,
       subjects: absent.map((node) =>
         nodeSubject(

@@ -2,7 +2,7 @@
 
 import { maxSubjects } from '../../../../../shared/max-subjects.ts';
 import type { ValidationWithEffect } from '../../../../operations/action.ts';
-import type { Guard } from '../../../../operations/operation.ts';
+import type { Guard, Operation } from '../../../../operations/operation.ts';
 import type { Operations } from '../../../../operations/operations.ts';
 import type { Rule } from '../../../../operations/rules.ts';
 import { describeStop } from '../../../../operations/task-effect.ts';
@@ -10,13 +10,16 @@ import type { Subject } from '../../../../platform/finding.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../../../platform/finding.ts';
 import { formatNames } from '../../../../platform/format-names.ts';
 import type { NextStep } from '../../../../platform/next-step.ts';
+import { describeBlocker } from '../../../../platform/remedies.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import type { DrainGuards } from '../../../nodes/drain-guards.ts';
+import { createResponseCheck, type RespondingDeps } from '../../../nodes/responding-nodes.ts';
+import { matchesAllConstraints } from '../../../tasks/constraints.ts';
+import { listRunningDeployments } from '../../rollout/running-deployments.ts';
 import type { SwarmState } from '../../state.ts';
 import { checkManagerQuorum } from './manager-quorum.ts';
 import { hasCheckedItsSteps, listLineage, listOpenRequests, listServicesToStop } from './open-requests.ts';
-import type { RespondingDeps } from './responding-nodes.ts';
 import { suggestAvoidingStop } from './stop-remedies.ts';
 
 type Deps = RespondingDeps & {
@@ -34,12 +37,12 @@ const listStops = ({ warnings = [], effect }: Partial<ValidationWithEffect>): Su
   ...warnings.filter(({ code }) => code === 'SERVICE_STOPS').flatMap(({ subjects = [] }) => subjects),
 ];
 
-type Stop = { subject: Subject; nextSteps: NextStep[] };
+type Stop = { subject: Subject; nextSteps: NextStep[]; constraints: readonly string[] };
 
 const maxSteps = 3;
 
 /** With several services, only the first step of each is listed, and often they all have the same one. */
-const toGuards = (stops: readonly Stop[]): Guard[] => {
+const toGuards = (stops: readonly Stop[], isTransient: boolean): Guard[] => {
   const [first, second] = stops;
   if (!first) return [];
   const firstSteps = new Map(
@@ -52,6 +55,7 @@ const toGuards = (stops: readonly Stop[]): Guard[] => {
     );
   const finding = {
     guard: 'PROTECTED_SERVICE',
+    ...(isTransient && { isTransient }),
     title: `${formatNames(
       stops.map(({ subject }) => subject.name),
       3,
@@ -60,6 +64,29 @@ const toGuards = (stops: readonly Stop[]): Guard[] => {
     nextSteps: second ? [...firstSteps.values()].slice(0, maxSteps) : first.nextSteps,
   } as const;
   return [second ? withMessage(finding) : withMessage(finding, formatSubject(first.subject))];
+};
+
+/** Whether each service fits a node that is only away for now, because of another operation or a reboot. */
+const canRunOnAbsentNodes = async (
+  deps: RespondingDeps,
+  stops: readonly Stop[],
+  nodes: readonly NodeObservation[],
+  leavingIds: ReadonlySet<string>,
+): Promise<boolean> => {
+  const isResponding = createResponseCheck(deps);
+  const isAbsent = async (node: NodeObservation): Promise<boolean> =>
+    leavingIds.has(node.id) ||
+    (node.availability === 'ACTIVE' && (node.status.state !== 'READY' || !(await isResponding(node))));
+  for (const { constraints } of stops) {
+    const fitting = nodes.filter((node) => matchesAllConstraints(constraints, node));
+    if (!(await Promise.all(fitting.map(isAbsent))).includes(true)) return false;
+  }
+  return true;
+};
+
+const toDeploymentGuard = ({ id }: Operation): Guard => {
+  const title = 'a deployment is running, and may fail if its new tasks are stopped';
+  return withMessage({ guard: 'PROTECTED_SERVICE', isTransient: true, ...describeBlocker(id, title), title });
 };
 
 export const createProtectedServiceRule = (deps: Deps): Rule => ({
@@ -94,10 +121,11 @@ export const createProtectedServiceRule = (deps: Deps): Rule => ({
     const stops = listStops(result).flatMap((subject): Stop[] => {
       const service = skippedIds.has(subject.id) ? null : deps.state.service(cluster.id, subject.id ?? '');
       if (!service) return [];
-      return [
-        { subject, nextSteps: suggestAvoidingStop(cluster, service, { nodes, isRemoval }, leavingIds) },
-      ];
+      const nextSteps = suggestAvoidingStop(cluster, service, { nodes, isRemoval }, leavingIds);
+      return [{ subject, nextSteps, constraints: service.constraints }];
     });
+    const others = [...cluster.nodes.values()].filter(({ id }) => !updates.some((node) => node.id === id));
+    const isTransient = await canRunOnAbsentNodes(deps, stops, others, leavingIds);
 
     // A removal first demotes a manager, which has its own checks. A fleet document may only label a drained manager.
     const isDrained = ({ id, role, availability }: NodeObservation): boolean =>
@@ -106,6 +134,10 @@ export const createProtectedServiceRule = (deps: Deps): Rule => ({
       (Boolean(outOfService) || cluster.nodes.get(id)?.availability !== 'DRAIN');
     const drainedIds = isRemoval ? [] : nodes.filter(isDrained).map(({ id }) => id);
     const quorum = await checkManagerQuorum(deps, cluster, drainedIds, leavingIds);
-    return { guards: [...quorum, ...toGuards(stops)] };
+    const drains = nodes.filter(
+      ({ id, availability }) => availability === 'DRAIN' && cluster.nodes.get(id)?.availability !== 'DRAIN',
+    );
+    const deployments = parent ? [] : listRunningDeployments(deps, open, cluster.id, drains);
+    return { guards: [...quorum, ...toGuards(stops, isTransient), ...deployments.map(toDeploymentGuard)] };
   },
 });

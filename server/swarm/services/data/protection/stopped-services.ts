@@ -11,6 +11,8 @@ import type { Cluster } from '../../../clusters/cluster.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import { createEligibilityTest } from '../../../nodes/impact/cluster-model.ts';
 import type { ImpactService } from '../../../nodes/impact/state.ts';
+import type { IsResponding, RespondingDeps } from '../../../nodes/responding-nodes.ts';
+import { createResponseCheck } from '../../../nodes/responding-nodes.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { hasNotEnded, isEnding } from '../../../tasks/tasks.ts';
 import { getServiceKind } from '../../kinds/service-kind.ts';
@@ -18,8 +20,6 @@ import type { ReadServices, ServiceRead } from '../../read.ts';
 import type { CachedService, SwarmState } from '../../state.ts';
 import type { Transition } from './cluster-states.ts';
 import { getServiceIn, mayAffect } from './cluster-states.ts';
-import type { IsResponding, RespondingDeps } from './responding-nodes.ts';
-import { createResponseCheck } from './responding-nodes.ts';
 
 export type StoppedServiceDeps = RespondingDeps & { state: SwarmState; services: Pick<ReadServices, 'one'> };
 

@@ -1,4 +1,5 @@
 // Programs that name a cluster or a node keep working after the cluster was rebuilt.
+import { createClient } from 'graphql-sse';
 import { expect, it, onTestFinished } from 'vitest';
 import { createSkepClient } from '../../../../../client/client.ts';
 import { at } from '../../../../support/at.ts';
@@ -29,7 +30,16 @@ it('keys for all clusters and for the lost one follow its name, and label a node
     onTestFinished(() => client.close());
     return client.subscribe(query, {}, { onLine: () => void connectedCount++ });
   });
-  await until(() => connectedCount === 2, 'both clients are connected');
+  const sse = createClient({
+    url: system.server.url,
+    headers: { authorization: `Bearer ${system.server.adminKey}` },
+    retry: async () => undefined,
+    on: { connected: () => void connectedCount++ },
+  });
+  onTestFinished(() => sse.dispose());
+  const { eventCursor: after } = await system.graphql('{ eventCursor }');
+  subscriptions.push(sse.iterate({ query, variables: { after } }));
+  await until(() => connectedCount === 3, 'all clients are connected');
   await succeed('createNetwork', { name: 'back' });
   await succeed('initCluster', { host: spare.hostId, name: 'test-2', advertiseAddr: spare.host.address });
 

@@ -41,7 +41,9 @@ it('lets every kind of sync wait, deploys the other stacks, and applies an overr
   await repo.push({ 'shop.yml': withVolume('two'), 'site.yml': withoutData('2') });
   const { issue } = await fixture.waitForSource('shop', { state: 'WAITING', issue: { failure } });
   expect(await repo.sync({ dryRun: true })).toMatchObject({ guards: [{ guard: 'PROTECTED_DATA' }] });
-  expect((await repo.sync()).targets).toMatchObject([
+  const heldBack = await repo.sync();
+  expect(heldBack.guards).toMatchObject([{ guard: 'PROTECTED_DATA' }]);
+  expect(heldBack.targets).toMatchObject([
     { name: 'shop', failure },
     { name: 'site', state: 'SUCCEEDED' },
   ]);

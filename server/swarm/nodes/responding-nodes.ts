@@ -1,11 +1,11 @@
 // Asks the agent of a node whether its engine still runs. Docker lists a machine that was switched off as Ready for up
 // to half a minute.
 
-import type { AgentConnections } from '../../../../hosts/agents/agent-connections.ts';
-import type { Commands } from '../../../../hosts/agents/commands.ts';
-import type { Hosts } from '../../../../hosts/registry.ts';
-import { ignoreFailure } from '../../../../platform/failure.ts';
-import type { NodeObservation } from '../../../clusters/observe/observation.ts';
+import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
+import type { Commands } from '../../hosts/agents/commands.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 
 export type RespondingDeps = {
   hosts: Hosts;

@@ -1,0 +1,21 @@
+# Gives each listed node exactly its labels: python3 labels.py labels.json
+# The file has the form { "web-2": { "disk": "ssd" }, "web-3": {} }.
+import json
+import sys
+
+from skep_api import mutate
+
+with open(sys.argv[1], "rb") as file:
+    desired = json.load(file)
+
+for node, labels in desired.items():
+    operation = mutate(
+        "updateNodeLabels",
+        "unchanged summary",
+        nodes=[node],
+        set=[{"key": key, "value": value} for key, value in labels.items()],
+        replace=True,
+        reason="labels.py",
+    )
+    if not operation["unchanged"]:
+        print(operation["summary"])
