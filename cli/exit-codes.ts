@@ -19,6 +19,7 @@ export type ExitStatus = keyof typeof exitCodes;
 const statusByErrorCode: Record<string, ExitStatus> = {
   UNAUTHENTICATED: 'denied',
   FORBIDDEN: 'denied',
+  SECOND_FACTOR_REQUIRED: 'denied',
   BAD_USER_INPUT: 'usage',
   AMBIGUOUS_REFERENCE: 'usage',
   IDEMPOTENCY_CONFLICT: 'usage',

@@ -63,12 +63,19 @@ const isNotConnected = (error: unknown): boolean => {
 
 const gatewayStatuses: readonly number[] = [502, 503, 504];
 
-const describeForeignResponse = (url: URL, status: number): string => {
-  if (status === 408) return `${url} did not receive the whole request in time`;
-  return gatewayStatuses.includes(status)
-    ? `the proxy at ${url} cannot reach the Skep server`
-    : `${url} is not a Skep server`;
+/** Describes a response that is not Skep's, or returns null if its status does not point to a proxy. */
+export const describeProxyResponse = (url: URL, status: number): string | null => {
+  if (gatewayStatuses.includes(status)) return `the proxy at ${url} cannot reach the Skep server`;
+  if (status === 401 || status === 403)
+    return `the proxy at ${url} requires its own sign-in, or denies access`;
+  if (status === 413) return `the proxy at ${url} refuses a request of this size`;
+  return status >= 300 && status < 400 ? `the proxy at ${url} redirects the request` : null;
 };
+
+const describeForeignResponse = (url: URL, status: number): string =>
+  status === 408
+    ? `${url} did not receive the whole request in time`
+    : (describeProxyResponse(url, status) ?? `${url} is not a Skep server`);
 
 /** A browser reports a refused origin, an untrusted certificate and a server that is down in the same way. */
 const describeBrowserCauses = (url: URL): string => {

@@ -2,6 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import type { Command } from 'commander';
 import type { WebSocket } from 'ws';
+import { SkepUnreachable } from '../../client/errors.ts';
+import { describeProxyResponse } from '../../client/request.ts';
 import { CliError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { exitStatusFromError } from '../exit-codes.ts';
@@ -57,14 +59,15 @@ const connect = async (transport: Transport, key: string): Promise<WebSocket> =>
     };
     socket
       .once('open', onOpen)
-      .once('unexpected-response', (_, { statusCode }) => {
+      .once('unexpected-response', (_, { statusCode: status = 0 }) => {
         const { webSocketBlocked } = transport;
-        if (statusCode === 404) reject(noExecEndpointError());
+        // Skep itself responds with 503 if it has too many connections.
+        const proxyCause = status < 500 && describeProxyResponse(address, status);
+        if (status === 404) reject(noExecEndpointError());
+        else if (proxyCause) reject(new SkepUnreachable(`${proxyCause} (HTTP status ${status})`, { status }));
         else
           reject(
-            webSocketBlocked.aborted
-              ? webSocketBlocked.reason
-              : unreachableError(`HTTP status ${statusCode}`),
+            webSocketBlocked.aborted ? webSocketBlocked.reason : unreachableError(`HTTP status ${status}`),
           );
       })
       .once('error', ({ message }) => reject(unreachableError(message)));

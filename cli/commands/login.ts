@@ -14,7 +14,7 @@ import { collectText } from '../values.ts';
 
 /** The hints for other commands name a context, which does not exist before the first login. */
 const withLoginHint = (error: unknown): never => {
-  if (!(error instanceof SkepUnreachable)) throw error;
+  if (!(error instanceof SkepUnreachable) || (error.status !== null && error.status < 500)) throw error;
   const { code = '' } = Object(Object(error).cause) as NodeJS.ErrnoException;
   if (code === 'PROXY_FAILED' || code === 'CERT_HAS_EXPIRED') throw error;
   if (!/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|PIN_MISMATCH/.test(code))

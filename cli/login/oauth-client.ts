@@ -1,5 +1,6 @@
 // The requests of `skep login` and `skep logout` to the server's OAuth endpoints, with the context's pins and proxy.
 import { SkepUnreachable } from '../../client/errors.ts';
+import { describeProxyResponse } from '../../client/request.ts';
 import { cliClientId, oauthPaths } from '../../shared/oauth.ts';
 import { CliError } from '../cli-error.ts';
 import { printError } from '../output/report-error.ts';
@@ -50,8 +51,12 @@ export const createOauthClient = (target: Pick<Settings, 'url' | 'pins'>, signal
         });
         const { status } = response;
         const body = parseBody(await response.text());
-        if (![307, 502, 503, 504].includes(status)) return { status, body };
-        failure = new SkepUnreachable(`${new URL(url).origin} responded with status ${status}`, { status });
+        const cause =
+          status === 307
+            ? `${new URL(url).origin} is a standby server, or a proxy that redirects`
+            : describeProxyResponse(new URL('/', url), status);
+        if (cause === null) return { status, body };
+        failure = new SkepUnreachable(`${cause} (HTTP status ${status})`, { status });
       } catch (cause) {
         signal.throwIfAborted();
         failure = new SkepUnreachable(`${new URL(url).origin} does not answer`, { cause });

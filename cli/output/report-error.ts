@@ -63,10 +63,20 @@ const getSubPathHint = ({ status, url }: ClientError): string | null => {
     : `If a proxy serves Skep below this path, use the URL of its API: ${base}/graphql`;
 };
 
-const getGatewayHint = ({ status }: ClientError): string | null =>
-  status === 502 || status === 503 || status === 504
-    ? 'Check that the server is running and that the proxy forwards to its address; the proxy’s log names the cause. A change that was already sent may still be made: skep op ls'
+/** The paths that `skep` requests. docs/server/tls.md also has those of agents and other programs. */
+const programPaths = ['/graphql', '/exec', '/oauth/token', '/oauth/revoke', '/.well-known/'];
+
+const getProxyHint = ({ status }: ClientError): string | null => {
+  if (!status) return null;
+  if (status === 502 || status === 503 || status === 504)
+    return 'Check that the server is running and that the proxy forwards to its address; the proxy’s log names the cause. A change that was already sent may still be made: skep op ls';
+  if (status === 413) return 'Raise the proxy’s limit to 24 MB. In nginx: client_max_body_size 24m';
+  const exemption = `exempt these paths from the proxy’s sign-in: ${programPaths.join(' ')}`;
+  if (status === 401 || status === 403) return `Skep checks its own keys, so ${exemption}`;
+  return status >= 300 && status < 400
+    ? `Check the address (http or https). If it is right, ${exemption}`
     : null;
+};
 
 const unreachableHint =
   'Check that the server is running and that the address is right (http or https): skep context show. A change that was already sent may still be made: skep op ls';
@@ -115,7 +125,7 @@ export const reportError = (error: unknown, command = 'this command'): ExitStatu
     const hint =
       (error as ClientError).hint ??
       getConnectionHint(cause?.code ?? '') ??
-      getGatewayHint(error as ClientError) ??
+      getProxyHint(error as ClientError) ??
       getSubPathHint(error as ClientError) ??
       unreachableHint;
     printError(formatError('UNREACHABLE', `${message}${cause ? ` (${formatCause(cause)})` : ''}`, hint));

@@ -30,6 +30,7 @@ import {
   requireOwnOrManagedAccount,
   toResolution,
 } from './managed-accounts.ts';
+import { assertStrongPassword } from './password-strength.ts';
 
 /** @throws Failure INTERRUPTED if the server restarted, because the password was only in memory. */
 const hashNewPassword = ({ passwords }: AccountDeps, { secrets }: Run): Promise<string> => {
@@ -58,7 +59,8 @@ export const createAccountAction = (deps: AccountDeps) =>
     writesServerData: true,
     secrets: ['password'],
     namedTargets: (input) => [{ kind: 'PERSON', name: input.name }],
-    resolve: async ({ password: _, ...input }, { actor }) => {
+    resolve: async ({ password, ...input }, { actor }) => {
+      assertStrongPassword(password, input.name);
       const plan = { id: newAccountId(), name: input.name, grants: readNewGrants(input) };
       assertCanGrant(deps.principals, actor, plan.grants, 'an account');
       return toResolution(deps, actor, plan, plan);
@@ -200,10 +202,11 @@ export const setPasswordAction = (deps: AccountDeps) =>
     writesServerData: true,
     secrets: ['password', 'currentPassword'],
     namedTargets: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
-    resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
+    resolve: async ({ account: ref, password, currentPassword }, { actor, sourceAddress }) => {
       const target = requireOwnOrManagedAccount(deps, ref, actor, 'setting the password of others');
       if (target.id === actor.id)
         await assertCurrentPassword(deps, target, currentPassword, { actor, sourceAddress });
+      assertStrongPassword(password, target.name);
       const resolution = toResolution(deps, actor, target, { id: target.id, setBefore: '' });
       return { ...resolution, clusterId: getOwnCluster(deps.principals, actor) };
     },

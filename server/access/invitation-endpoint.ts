@@ -34,14 +34,14 @@ const parseBody = (body: unknown): z.output<typeof bodySchema> => {
 export const createInvitationEndpoint = ({
   invitations,
   denials,
-  isSameOrigin,
+  assertSameOrigin,
   getSourceAddress,
   wrongPerMinute,
   log,
 }: {
   invitations: Invitations;
   denials: Denials;
-  isSameOrigin: (request: IncomingMessage) => boolean;
+  assertSameOrigin: (request: IncomingMessage, message: string) => void;
   getSourceAddress: (request: IncomingMessage) => string | null;
   wrongPerMinute: number;
   log: Log;
@@ -53,12 +53,7 @@ export const createInvitationEndpoint = ({
   return createEndpoint(
     { description: 'an invitation', methods: ['POST'], log },
     async (request, response) => {
-      if (!isSameOrigin(request))
-        throw new Failure(
-          'FORBIDDEN',
-          'an invitation works only on the console’s own page',
-          'open the console at its own address; if a proxy changes it, set SKEP_CONSOLE_URL',
-        );
+      assertSameOrigin(request, 'an invitation works only on the console’s own page');
       const { invitation, password } = parseBody(await readJsonBody(request, maxBodyBytes));
       const sourceAddress = getSourceAddress(request);
       try {

@@ -8,6 +8,7 @@ import { uuidv7 } from '../platform/ids.ts';
 import { type Account, noInvitation } from './accounts.ts';
 import { getRecordedCluster } from './delegation.ts';
 import { type AccountDeps, assertCanResetCredentials, endAccess } from './managed-accounts.ts';
+import { assertStrongPassword } from './password-strength.ts';
 import type { Principals } from './principals.ts';
 
 type Invitation = { account: Account; issuer: Actor; expiresAt: Date };
@@ -71,10 +72,11 @@ export const createInvitations = async ({
     requireValid,
     /**
      * Sets the password and ends the account's sessions. It signs no one in, so that a second factor still applies.
-     * @throws Failure INVITATION_INVALID, RATE_LIMITED, AUDIT_UNAVAILABLE
+     * @throws Failure INVITATION_INVALID, BAD_USER_INPUT, RATE_LIMITED, AUDIT_UNAVAILABLE
      */
     accept: async (secret: string, password: string, sourceAddress: string | null): Promise<void> => {
       const { id, name } = requireValid(secret).account;
+      assertStrongPassword(password, name);
       const passwordHash = await passwords.hash(password);
       await events
         .transact(

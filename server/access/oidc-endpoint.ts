@@ -8,6 +8,7 @@ import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Log } from '../platform/log.ts';
+import type { Accounts } from './accounts.ts';
 import { haveSameGrants, toSignInRecord } from './grants.ts';
 import { type GroupRule, resolveGroupGrants } from './oidc-groups.ts';
 import type { OidcChecks, OidcIdentity, OidcProvider } from './oidc-provider.ts';
@@ -44,6 +45,7 @@ type Deps = {
   rules: readonly GroupRule[];
   combinesGroups: boolean;
   clusterIds: (idOrName: string) => readonly string[];
+  accounts: Accounts;
   users: Users;
   sessions: Sessions;
   denials: Denials;
@@ -58,7 +60,7 @@ type Deps = {
  * @throws Failure NO_GROUP_FITS, AUDIT_UNAVAILABLE, RATE_LIMITED
  */
 const createSignIn = (
-  { rules, combinesGroups, clusterIds, users, sessions, denials, hours, clock }: Deps,
+  { rules, combinesGroups, clusterIds, accounts, users, sessions, denials, hours, clock }: Deps,
   log: Log,
 ) => {
   const toRequester = (user: User, sourceAddress: string | null): Requester => ({
@@ -67,18 +69,23 @@ const createSignIn = (
     sourceAddress,
   });
   return async (
-    { issuer, subject, name, groups, groupsClaim }: OidcIdentity,
+    { issuer, subject, name: claimedName, groups, groupsClaim, noGroupsReason, claimNames }: OidcIdentity,
     sourceAddress: string | null,
   ) => {
     const id = deriveUserId(issuer, subject);
+    // Histories show only the name, and no account's name can have this form.
+    const name = accounts.find(claimedName) ? `${claimedName} (OpenID)` : claimedName;
     const grants = resolveGroupGrants(rules, groups, clusterIds, combinesGroups);
     const openSessions = sessions.list().filter(({ holderId }) => holderId === id);
     if (!grants) {
       log.warn(
-        { user: name, claim: groupsClaim, groups: groups.slice(0, maxLoggedGroups) },
-        groups.length === 0
-          ? 'sign-in refused: the provider sent no groups. Configure it to list them in this claim. Dex and Authelia also need the scope groups: SKEP_OIDC_SCOPES=openid profile email groups'
-          : 'sign-in refused: no group of this user has an entry in SKEP_OIDC_GROUPS. Write the group there as it is shown here',
+        {
+          user: name,
+          claim: groupsClaim,
+          groups: groups.slice(0, maxLoggedGroups),
+          receivedClaims: claimNames,
+        },
+        `sign-in refused: ${noGroupsReason ?? 'no group of this user has an entry in SKEP_OIDC_GROUPS. Write the group there as it is shown here'}`,
       );
       // The user's existing permissions came from groups that no longer apply.
       if (users.isValid(id)) await users.end(id);
@@ -136,8 +143,16 @@ export const createOidcEndpoint = ({
   });
 
   const start = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const { searchParams } = new URL(request.url ?? '/', 'http://localhost');
+    // The provider returns to the console's address, so the cookie must be set there. A proxy may change the Host
+    // header, so the browser is redirected only once.
+    if (request.headers.host !== new URL(consoleUrl()).host && !searchParams.has('redirected')) {
+      searchParams.set('redirected', 'yes');
+      response.writeHead(303, { location: `${consoleUrl()}/session/oidc?${searchParams}` }).end();
+      return;
+    }
     await limitSignIns(toSourceKey(getSourceAddress(request)));
-    const requested = new URL(request.url ?? '/', 'http://localhost').searchParams.get('return');
+    const requested = searchParams.get('return');
     const redirectUri = `${consoleUrl()}/session/callback`;
     const { url, checks } = await provider.startSignIn(redirectUri);
     const secret = pendingSignIns.store({ checks, redirectUri, returnTo: sanitizeReturnPath(requested) });

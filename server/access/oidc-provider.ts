@@ -7,6 +7,7 @@ import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import { fetchWithProxy } from '../platform/proxy-fetch.ts';
+import { type ClaimedGroups, findClaim, readGroups } from './oidc-claims.ts';
 import { describeOidcError } from './oidc-reason.ts';
 
 export type OidcClient = {
@@ -26,12 +27,13 @@ export type OidcClient = {
 /** The values to retain between the start and the end of a sign-in. */
 export type OidcChecks = { state: string; nonce: string; verifier: string };
 /** The user according to the provider. `groupsClaim` is the claim that the groups were read from. */
-export type OidcIdentity = {
+export type OidcIdentity = ClaimedGroups & {
   issuer: string;
   subject: string;
   name: string;
-  groups: readonly string[];
   groupsClaim: string;
+  /** The names of all claims that the provider sent. */
+  claimNames: readonly string[];
 };
 
 export type OidcProvider = ReturnType<typeof createOidcProvider>;
@@ -47,7 +49,6 @@ const nameClaimsSchema = z.object({
   email: z.string().trim().min(1).optional().catch(undefined),
   name: z.string().trim().min(1).optional().catch(undefined),
 });
-const groupsClaimSchema = z.union([z.array(z.string()), z.string().transform((group) => [group])]);
 
 const loadLibrary = () => import('openid-client');
 type Library = Awaited<ReturnType<typeof loadLibrary>>;
@@ -125,8 +126,11 @@ export const createOidcProvider = (
       },
     );
     // A multi-tenant provider returns a pattern as its issuer.
-    if (new URL(found.serverMetadata().issuer).href !== server.href)
-      throw new Error('the provider’s issuer is not SKEP_OIDC_ISSUER');
+    const body = found.serverMetadata();
+    if (new URL(body.issuer).href !== server.href)
+      throw new Error('the provider’s issuer is not SKEP_OIDC_ISSUER', {
+        cause: { attribute: 'issuer', expected: server.href, body },
+      });
     return found;
   };
   let cached: { found: Promise<Configuration>; until: number } | null = null;
@@ -169,7 +173,7 @@ export const createOidcProvider = (
     const hasUserinfo = config.serverMetadata().userinfo_endpoint !== undefined;
     const needsUserinfo =
       hasUserinfo &&
-      (claims[groupsClaim] === undefined ||
+      (findClaim(claims, groupsClaim) === undefined ||
         Object.values(nameClaimsSchema.parse(claims)).every((name) => name === undefined));
     // The signed ID token takes precedence over userinfo.
     const allClaims: Record<string, unknown> = {
@@ -177,14 +181,13 @@ export const createOidcProvider = (
       ...claims,
     };
     const { preferred_username, email, name } = nameClaimsSchema.parse(allClaims);
-    const groups = groupsClaimSchema.safeParse(allClaims[groupsClaim] ?? []);
-    if (!groups.success) throw new Error(`the claim ${groupsClaim} is not a list of texts`);
     const identity = {
       issuer: claims.iss,
       subject: claims.sub,
       name: (preferred_username ?? email ?? name ?? claims.sub).slice(0, maxNameLength),
-      groups: groups.data,
+      ...readGroups(allClaims, groupsClaim),
       groupsClaim,
+      claimNames: Object.keys(allClaims),
     };
     return { identity, idToken: tokens.id_token };
   };

@@ -28,9 +28,15 @@ export const openAccess = async ({
   totpSeal,
   clock,
   log,
-  config: { sessionHours: hours, wrongKeysPerMinute: wrongPerMinute, dataDir, oidc },
+  config: { sessionHours: hours, wrongKeysPerMinute: wrongPerMinute, dataDir, oidc, requireSecondFactor },
 }: AuditDeps & {
-  config: { sessionHours: number; wrongKeysPerMinute: number; dataDir: string; oidc: OidcConfig | null };
+  config: {
+    sessionHours: number;
+    wrongKeysPerMinute: number;
+    dataDir: string;
+    oidc: OidcConfig | null;
+    requireSecondFactor: boolean;
+  };
   wasRestored: boolean;
   totpSeal: Seal;
 }) => {
@@ -73,7 +79,7 @@ export const openAccess = async ({
     accounts,
     passwords,
     invitations,
-    secondFactors: createSecondFactors({ accounts, seal: totpSeal, clock }),
+    secondFactors: createSecondFactors({ accounts, isRequired: requireSecondFactor, seal: totpSeal, clock }),
     checkPassword: createCheckPassword({ accounts, passwords, wrongPerMinute }),
     users,
     principals,

@@ -15,7 +15,7 @@ import {
   requireOwnOrManagedAccount,
   toResolution,
 } from './managed-accounts.ts';
-import { findTimeStep, type SecondFactors } from './second-factors.ts';
+import { findTimeStep, formatWrongCodeHint, type SecondFactors } from './second-factors.ts';
 
 export type SecondFactorDeps = AccountDeps & { secondFactors: SecondFactors; apiKeys: ApiKeys };
 
@@ -66,11 +66,7 @@ export const addSecondFactorAction = (deps: SecondFactorDeps) =>
       await assertCurrentPassword(deps, account, currentPassword, { actor, sourceAddress });
       const step = findTimeStep(secret, code, deps.clock.now());
       if (step === null)
-        throw new Failure(
-          'CODE_INVALID',
-          'the code is wrong',
-          'enter the code that the app shows now, and check the clock of your device',
-        );
+        throw new Failure('CODE_INVALID', 'the code is wrong', formatWrongCodeHint(deps.clock.now()));
       const resolution = toResolution(deps, actor, account, { id: account.id, step, sessionId });
       return { ...resolution, clusterId: getOwnCluster(deps.principals, actor) };
     },
@@ -133,5 +129,7 @@ export const removeSecondFactorAction = (deps: SecondFactorDeps) =>
       run.forEachTarget(async () => {
         await deps.secondFactors.remove(id);
         await endAccess(deps, id, sessionId);
+        // The open streams of this session would otherwise continue without a required factor.
+        if (sessionId !== null && deps.secondFactors.isRequired) await deps.sessions.end(sessionId);
       }),
   });

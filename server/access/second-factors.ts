@@ -1,10 +1,12 @@
 // The TOTP second factors of accounts (RFC 6238): stores their secrets, verifies codes and delays guessing.
 import { Secret, TOTP } from 'otpauth';
 import type { Clock } from '../../shared/clock.ts';
+import { formatTime } from '../../shared/format-time.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Seal } from '../platform/seal.ts';
 import { type Account, type Accounts, noInvitation } from './accounts.ts';
+import type { Principal } from './principals.ts';
 import { rateLimited } from './rate-limits.ts';
 
 export type SecondFactors = ReturnType<typeof createSecondFactors>;
@@ -45,12 +47,26 @@ const getRemainingDelayMs = ({ totpFailures, totpFailedAt }: Attempts, now: Date
 const formatResetHint = (name: string): string =>
   `an admin can remove the second factor: ${sh`skep account remove-second-factor ${name}`}`;
 
+/** Either clock can be wrong. */
+export const formatWrongCodeHint = (now: Date): string =>
+  `enter the current code, and compare the clock of your device with the server’s, which shows ${formatTime(now)}`;
+
+export const secondFactorRequired = (consoleUrl: string): Failure =>
+  new Failure(
+    'SECOND_FACTOR_REQUIRED',
+    'this server requires a second factor, and your account has none',
+    `sign in at ${consoleUrl} to add one`,
+  );
+
+/** @param isRequired whether every account must have a second factor. */
 export const createSecondFactors = ({
   accounts,
+  isRequired,
   seal,
   clock,
 }: {
   accounts: Accounts;
+  isRequired: boolean;
   seal: Seal;
   clock: Clock;
 }) => {
@@ -71,6 +87,10 @@ export const createSecondFactors = ({
     latestAttempts.delete(id);
   };
   return {
+    isRequired,
+    /** Whether the principal is an account that may do nothing but add its second factor. */
+    isMissingFor: ({ kind, id }: Principal): boolean =>
+      isRequired && kind === 'PERSON' && accounts.findRow(id)?.totpAddedAt === null,
     /** @param step that of the code which confirmed the secret. This code cannot be used again. */
     add: (id: string, secret: string, step: number): Promise<void> => replace(id, secret, step),
     remove: (id: string): Promise<void> => replace(id, null, 0),
@@ -109,7 +129,7 @@ export const createSecondFactors = ({
         ? new Failure(
             'CODE_INVALID',
             'the code is wrong',
-            `enter the current code, and check the clock of your device. If the device is lost, ${formatResetHint(name)}`,
+            `${formatWrongCodeHint(now)}. If the device is lost, ${formatResetHint(name)}`,
           )
         : new Failure('CODE_INVALID', 'the code was already used', 'wait for the next code');
     },

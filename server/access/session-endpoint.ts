@@ -36,7 +36,7 @@ export const createSessionEndpoint = ({
   sessions,
   cookie,
   authenticate,
-  isSameOrigin,
+  assertSameOrigin,
   getSourceAddress,
   providerName,
   signInWithPassword,
@@ -46,8 +46,8 @@ export const createSessionEndpoint = ({
   sessions: Sessions;
   cookie: SessionCookie;
   authenticate: AuthenticateSignIn;
-  /** Whether the request comes from the console's own page. */
-  isSameOrigin: (request: IncomingMessage) => boolean;
+  /** Throws unless the request comes from the console's own page. */
+  assertSameOrigin: (request: IncomingMessage, message: string) => void;
   getSourceAddress: (request: IncomingMessage) => string | null;
   /** The name of the OpenID provider, or null if there is none. */
   providerName: string | null;
@@ -102,12 +102,7 @@ export const createSessionEndpoint = ({
   const methods = ['GET', 'POST', 'DELETE'];
   return createEndpoint({ description: 'a sign-in or sign-out', methods, log }, async (request, response) => {
     // Check this first, because another site must not be able to sign its visitor in or out.
-    if (!isSameOrigin(request))
-      throw new Failure(
-        'FORBIDDEN',
-        'signing in and out is only possible from the console’s own page',
-        'open the console at its own address; if a proxy changes it, set SKEP_CONSOLE_URL',
-      );
+    assertSameOrigin(request, 'signing in and out is only possible from the console’s own page');
     if (request.method === 'POST') return signIn(request, response);
     if (request.method === 'DELETE') return signOut(request, response);
     const oidc = providerName === null ? null : { name: providerName, start: '/session/oidc' };

@@ -1,4 +1,4 @@
-// Checks the limits that apply before a GraphQL operation runs: its cost, and the caller's mutation rate.
+// Checks the limits that apply before a GraphQL operation runs: its fields, its cost, and the caller's mutation rate.
 import {
   type DocumentNode,
   type GraphQLSchema,
@@ -8,16 +8,18 @@ import {
   OperationTypeNode,
 } from 'graphql';
 import { createRateLimiter } from '../access/rate-limits.ts';
+import { secondFactorRequired } from '../access/second-factors.ts';
 import type { Caller, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { estimateCost, maxCost } from './document-cost.ts';
+import { isSecondFactorSetup } from './second-factor-fields.ts';
 import { checkStackFields } from './stack-fields.ts';
 
 export type RateLimits = { mutationsPerMinute: number; revealsPerHour: number };
 
 /**
  * @returns undefined if there is nothing to await.
- * @throws Failure BAD_USER_INPUT or RATE_LIMITED, synchronously or through the promise
+ * @throws Failure BAD_USER_INPUT, SECOND_FACTOR_REQUIRED or RATE_LIMITED, synchronously or through the promise
  */
 export type AdmitRequest = (request: GraphQLOperationRequest, caller: Caller) => Promise<void> | undefined;
 
@@ -29,7 +31,14 @@ export type GraphQLOperationRequest = {
 
 export const createAdmit = (
   schema: GraphQLSchema,
-  { denials, counts, requests, principals }: Pick<Deps, 'denials' | 'counts' | 'requests' | 'principals'>,
+  {
+    denials,
+    counts,
+    requests,
+    principals,
+    secondFactors,
+    consoleUrl,
+  }: Pick<Deps, 'denials' | 'counts' | 'requests' | 'principals' | 'secondFactors' | 'consoleUrl'>,
   { mutationsPerMinute, revealsPerHour }: RateLimits,
 ): AdmitRequest => {
   const takeMutation = createRateLimiter({
@@ -68,7 +77,9 @@ export const createAdmit = (
     }
   };
 
-  return ({ document, operationName, variables }, { requester }) => {
+  return ({ document, operationName, variables }, { requester, viewer }) => {
+    if (secondFactors.isMissingFor(viewer) && !isSecondFactorSetup(schema, document))
+      throw secondFactorRequired(consoleUrl());
     const operation = getOperationAST(document, operationName);
     // graphql-js reports this error itself.
     if (!operation) return;

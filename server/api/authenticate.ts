@@ -6,6 +6,7 @@ import { narrowGrants } from '../access/oauth/token-limits.ts';
 import type { Permission } from '../access/permissions.ts';
 import { type Principal, toActor } from '../access/principals.ts';
 import { createRateLimiter, type FailedAttemptLimiter } from '../access/rate-limits.ts';
+import { secondFactorRequired } from '../access/second-factors.ts';
 import type { SessionCookie } from '../access/session-cookie.ts';
 import { toSessionActor } from '../access/sessions.ts';
 import type { Actor } from '../audit/actor.ts';
@@ -27,10 +28,17 @@ export type Credentials =
 /** Reads the API key or token of a request, or its session cookie if it has neither. */
 export type ReadCredentials = (request: IncomingMessage) => Credentials;
 
+/**
+ * A proxy with its own sign-in adds its header to every request: another scheme such as Basic, or a JWT, whose dots no
+ * key has. Any other value counts as a key, so that a mistyped one never falls back to the cookie.
+ */
+const proxyAuthorizationPattern = /^(?!Bearer\s)\S+\s+\S|^Bearer\s+(?!skep_)\S+\./i;
+
 export const createCredentialsReader =
   (cookie: SessionCookie, { isSameOrigin }: Pick<OriginPolicy, 'isSameOrigin'>): ReadCredentials =>
   (request) => {
-    const { authorization, cookie: cookies } = request.headers;
+    const { authorization: header, cookie: cookies } = request.headers;
+    const authorization = proxyAuthorizationPattern.test(header ?? '') ? undefined : header;
     const session = authorization === undefined ? cookie.read(cookies) : null;
     return session === null ? { authorization } : { session, isSameOrigin: isSameOrigin(request) };
   };
@@ -164,16 +172,20 @@ export const createAuthenticate = (
 /** Authenticates a request to an endpoint outside GraphQL, and checks one permission. */
 export const createEndpointGuard =
   (
-    deps: Pick<Deps, 'apiKeys' | 'principals' | 'sessions' | 'denials' | 'getSourceAddress'>,
+    deps: Pick<
+      Deps,
+      'apiKeys' | 'principals' | 'sessions' | 'denials' | 'getSourceAddress' | 'secondFactors' | 'consoleUrl'
+    >,
     readCredentials: ReadCredentials,
     authenticate: Authenticate,
   ) =>
   /** @param action the name that appears in the audit record of a denial. */
   (permission: Permission, action: string) =>
-  /** @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
+  /** @throws Failure UNAUTHENTICATED, FORBIDDEN, SECOND_FACTOR_REQUIRED, RATE_LIMITED */
   async (request: IncomingMessage) => {
     const caller = await authenticate(readCredentials(request), deps.getSourceAddress(request));
-    const { requester } = caller;
+    const { requester, viewer } = caller;
+    if (deps.secondFactors.isMissingFor(viewer)) throw secondFactorRequired(deps.consoleUrl());
     if (!deps.principals.authorize(requester.actor, permission, 'anywhere')) {
       const failure = needsPermission(deps, requester.actor, 'anywhere', action, permission);
       await deps.denials.denied({ ...requester, action, failure });

@@ -34,15 +34,6 @@ export type Readiness = { isReady: boolean; problem: string | null };
 
 export type HttpListener = Awaited<ReturnType<typeof listen>>;
 
-/** @param behindProxy whether to use the last address in X-Forwarded-For, which the proxy added. */
-export const createSourceAddressReader =
-  (behindProxy: boolean) =>
-  ({ headers, socket }: IncomingMessage): string | null => {
-    const forwarded = behindProxy ? headers['x-forwarded-for'] : undefined;
-    const last = (Array.isArray(forwarded) ? forwarded.join(',') : forwarded)?.split(',').at(-1)?.trim();
-    return last || socket.remoteAddress || null;
-  };
-
 const getPath = ({ url }: IncomingMessage): string => (url ?? '/').split('?', 1)[0] ?? '/';
 
 /**

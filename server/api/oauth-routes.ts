@@ -65,10 +65,11 @@ export const createOauthRoutes = ({
   });
   const consent = createConsentEndpoint({
     sessions: deps.sessions,
+    secondFactors: deps.secondFactors,
     codes,
     cookie,
     redirectUrls: config.redirectUrls,
-    isSameOrigin: origins.isSameOrigin,
+    assertSameOrigin: origins.assertSameOrigin,
     getIssuer,
     log,
   });

@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../shared/clock.ts';
 import { toSingleLine } from '../../shared/printable.ts';
+import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 
 export type OriginPolicy = {
@@ -11,6 +12,8 @@ export type OriginPolicy = {
    * that the browser marks as same-origin (https://w3c.github.io/webappsec-fetch-metadata/).
    */
   isSameOrigin(request: IncomingMessage): boolean;
+  /** @throws Failure FORBIDDEN with this message and the console's address, unless `isSameOrigin`. */
+  assertSameOrigin(request: IncomingMessage, message: string): void;
   /**
    * Whether the request may open a WebSocket. The console, allowed origins and programs (which send no
    * Origin) may.
@@ -43,6 +46,14 @@ const createSameOriginCheck =
       (host !== undefined && origin === `${secure ? 'https' : 'http'}://${host}`)
     );
   };
+
+/** Libraries add headers of their own, such as `traceparent`. An allowed origin may send any. */
+const listAllowedHeaders = (requested = ''): string =>
+  [
+    'Authorization',
+    'Content-Type',
+    ...(requested.match(/[^,\s]+/g) ?? []).filter((name) => !/^(authorization|content-type)$/i.test(name)),
+  ].join(', ');
 
 const maxLoggedOrigins = 10;
 const maxOriginLength = 200;
@@ -80,13 +91,23 @@ export const createOriginPolicy = (
   const logRefusal = createRefusalLog(clock, log);
   return {
     isSameOrigin,
+    assertSameOrigin: (request, message) => {
+      if (isSameOrigin(request)) return;
+      throw new Failure(
+        'FORBIDDEN',
+        message,
+        consoleOrigin.origin === null
+          ? 'open the console at its own address; if a proxy changes it, set SKEP_CONSOLE_URL'
+          : `open the console at ${consoleOrigin.origin}; if that address is wrong, change SKEP_CONSOLE_URL`,
+      );
+    },
     mayConnect: (request) => {
       const { origin } = request.headers;
       if (origin === undefined || allowed.includes(origin) || isSameOrigin(request)) return true;
       logRefusal(origin);
       return false;
     },
-    handleCors: ({ method, headers: { origin } }, response) => {
+    handleCors: ({ method, headers: { origin, 'access-control-request-headers': requested } }, response) => {
       if (allowed.length > 0) response.setHeader('vary', 'Origin');
       const isAllowed = origin !== undefined && allowed.includes(origin);
       if (isAllowed) {
@@ -96,7 +117,7 @@ export const createOriginPolicy = (
       if (method !== 'OPTIONS') return false;
       if (isAllowed) {
         response.setHeader('access-control-allow-methods', 'POST');
-        response.setHeader('access-control-allow-headers', 'Authorization, Content-Type');
+        response.setHeader('access-control-allow-headers', listAllowedHeaders(requested));
         response.setHeader('access-control-max-age', preflightMaxAgeSeconds);
         response.writeHead(204).end();
       } else {

@@ -132,7 +132,7 @@ export const createTransports = ({
         createSessionEndpoint({
           ...deps,
           authenticate: transportDeps.authenticate,
-          isSameOrigin: origins.isSameOrigin,
+          assertSameOrigin: origins.assertSameOrigin,
           log,
           cookie,
           providerName,
@@ -143,7 +143,7 @@ export const createTransports = ({
         '/session/invitation',
         createInvitationEndpoint({
           ...deps,
-          isSameOrigin: origins.isSameOrigin,
+          assertSameOrigin: origins.assertSameOrigin,
           wrongPerMinute: config.wrongKeysPerMinute,
           log,
         }),

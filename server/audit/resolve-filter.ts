@@ -6,6 +6,7 @@ import { suggestName } from '../../shared/similar-names.ts';
 import type { Database } from '../platform/database/database.ts';
 import { Failure, invalidInput } from '../platform/failure.ts';
 import { looksLikeId } from '../platform/ids.ts';
+import { assertTimeRange, type TimeRange } from '../platform/time-range.ts';
 import type { AuditBackfill } from './backfill.ts';
 import { actorKind, findByName, maxMatches, type NamedObject } from './names.ts';
 import { readRecords } from './read-records.ts';
@@ -20,14 +21,16 @@ type NamedFilter = {
   outcome?: Reference;
   target?: Reference;
   machine?: Reference;
+  from?: TimeRange['since'];
+  to?: TimeRange['until'];
 };
 type Resolved<Filter> = Omit<Omit<Filter, 'machine'>, 'target'> & {
   target: string | readonly string[] | undefined;
 };
 
 /**
- * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action, or BUSY. An unknown id is
- * no error: it matches nothing.
+ * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action or a reversed time range, or
+ * BUSY. An unknown id is no error: it matches nothing.
  */
 export type ResolveAuditFilter = <Filter extends NamedFilter>(
   filter: Filter,
@@ -231,6 +234,7 @@ export const createResolveAuditFilter = ({
   return async ({ machine, ...filter }, scope) => {
     if (machine != null && filter.target != null)
       throw invalidInput('filter.machine', 'the filter has both machine and target', 'use only one of them');
+    assertTimeRange({ since: filter.from, until: filter.to });
     if (filter.action != null) await checkAction(filter.action);
     const outcome = filter.outcome == null ? undefined : parseOutcome(filter.outcome);
     const [cluster] = filter.cluster == null ? [] : await resolveIds('cluster', filter.cluster, scope);

@@ -11,6 +11,7 @@ import { parseOutboundUrl } from '../platform/outbound-url.ts';
 import { agentUrlListSchema, findOwnAgentUrl } from './agent-urls.ts';
 import { nodeChecksumsSchema } from './node-checksums.ts';
 import { describeSettingIssue, findMistypedSettings } from './setting-problems.ts';
+import { trustedProxiesSchema } from './trusted-proxies.ts';
 
 /** Where the TLS certificate comes from. Null turns TLS off. */
 export type CertificateSource = { kind: 'files'; cert: string; key: string } | { kind: 'self-signed' } | null;
@@ -82,6 +83,8 @@ const environment = z.object({
   SKEP_SOCKET: z.string().min(1).optional(),
   /** `yes`: a proxy terminates TLS and sets `X-Forwarded-For`. */
   SKEP_BEHIND_PROXY: yesNoSchema,
+  /** All [proxies](../server/tls.md#several-proxies) in front of the server: `127.0.0.1,10.0.0.0/8`; default: whoever connects is the only proxy. */
+  SKEP_TRUSTED_PROXIES: trustedProxiesSchema.optional(),
   /** Certificate with its chain, PEM; `SIGHUP` reloads it. */
   SKEP_TLS_CERT: z.string().min(1).optional(),
   /** Private key of the certificate, PEM. */
@@ -138,6 +141,8 @@ const environment = z.object({
     .optional(),
   /** Session length in hours. */
   SKEP_SESSION_HOURS: z.coerce.number().min(0.01).max(720).default(12),
+  /** `true`: an account with a password can do nothing until it has a [second factor](../server/users.md#add-two-factor-authentication). */
+  SKEP_REQUIRE_SECOND_FACTOR: z.stringbool().default(false),
   /** OpenID provider, such as `https://id.example`. */
   SKEP_OIDC_ISSUER: z.string().min(1).optional(),
   /** Client id at the provider. */
@@ -148,7 +153,7 @@ const environment = z.object({
   SKEP_OIDC_CLIENT_AUTH_METHOD: z.string().min(1).optional(),
   /** Scopes to request; default: `openid profile email`. Add `groups` for Dex and Authelia. */
   SKEP_OIDC_SCOPES: z.string().min(1).optional(),
-  /** Claim that lists a user’s groups. */
+  /** Claim that lists a user’s groups, or a path such as `realm_access.roles`. */
   SKEP_OIDC_GROUPS_CLAIM: z.string().min(1).default('groups'),
   /** YAML or JSON file that maps groups to roles. */
   SKEP_OIDC_GROUPS: z.string().min(1).optional(),
@@ -308,6 +313,8 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
     throw new Error(
       'SKEP_HOST: without TLS, the server listens only on a loopback address, such as 127.0.0.1 or ::1. Set SKEP_TLS=self-signed, or SKEP_TLS_CERT and SKEP_TLS_KEY, or SKEP_BEHIND_PROXY=yes if a proxy terminates TLS',
     );
+  if (data.SKEP_TRUSTED_PROXIES !== undefined && !data.SKEP_BEHIND_PROXY)
+    throw new Error('SKEP_TRUSTED_PROXIES: also set SKEP_BEHIND_PROXY=yes');
   // A mirror that also supplied the checksums could run anything on the hosts.
   if (data.SKEP_NODE_MIRROR !== undefined && data.SKEP_NODE_CHECKSUMS === undefined)
     throw new Error(

@@ -12,6 +12,7 @@ const statusByCode: Partial<Record<string, number>> = {
   CODE_INVALID: 401,
   INVITATION_INVALID: 401,
   FORBIDDEN: 403,
+  SECOND_FACTOR_REQUIRED: 403,
   BAD_USER_INPUT: 400,
   RATE_LIMITED: 429,
 };

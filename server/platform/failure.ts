@@ -21,6 +21,8 @@ export const failureCodes = {
   FORBIDDEN: 'The key or user lacks the permission, or another website sent the console’s cookie.',
   CODE_REQUIRED: 'The password is right, and the account has a second factor. Send its code too.',
   CODE_INVALID: 'The code of the second factor is wrong, or was already used.',
+  SECOND_FACTOR_REQUIRED:
+    'The server requires a second factor, and the account has none. Add one in the console.',
   INVITATION_INVALID: 'The invitation is unknown, used, expired or void. Ask an admin for a new link.',
   SIGN_IN_EXPIRED: 'The sign-in took over ten minutes or began in another browser. Sign in again.',
   SIGN_IN_REFUSED: 'The OpenID provider refused the user.',

@@ -1,6 +1,6 @@
 // Wires the WebSocket endpoint that agents connect to.
 
-import { createSourceAddressReader } from '../api/listen.ts';
+import { createSourceAddressReader } from '../api/source-address.ts';
 import { createLeaveHandler } from '../features/machines/ephemeral/leave-requests.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
 import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
@@ -31,7 +31,7 @@ export const wireAgentEndpoint = ({
     term: db.term,
     traces: telemetry.isTracing,
     behindProxy: config.behindProxy,
-    getSourceAddress: createSourceAddressReader(config.behindProxy),
+    getSourceAddress: createSourceAddressReader(config),
     forOlderAgents: toLegacyCommand,
   });
 };

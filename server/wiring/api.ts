@@ -1,7 +1,7 @@
 // Wires the endpoints for clients, and the part of the GraphQL context that all requests share.
 
-import { createSourceAddressReader } from '../api/listen.ts';
 import type { SlowReaderLimits } from '../api/live/slow-readers.ts';
+import { createSourceAddressReader } from '../api/source-address.ts';
 import { createTransports } from '../api/transports.ts';
 import { createResolveAuditFilter } from '../audit/resolve-filter.ts';
 import { listActionNames } from '../audit/schema/actions.ts';
@@ -36,7 +36,7 @@ export const wireApi = ({ archive, access, inventory, agents, swarm, features, .
     version: core.version,
     consoleUrl: () => urls().console,
     agentUrl: () => urls().agent,
-    getSourceAddress: createSourceAddressReader(config.behindProxy),
+    getSourceAddress: createSourceAddressReader(config),
     counts: telemetry.requestCounts,
     requests: telemetry.requestTrace,
 

@@ -21,6 +21,7 @@ import { ErrorList, Loading } from './ui/notice.tsx';
 
 const SignIn = lazyComponent(() => import('./session/sign-in.tsx'));
 const Invitation = lazyComponent(() => import('./session/invitation.tsx'));
+const RequiredSecondFactor = lazyComponent(() => import('./session/required-second-factor.tsx'));
 
 const retryMs = 3_000;
 
@@ -30,10 +31,17 @@ const legacyKeyRefusal: SignInError = {
   hint: 'Ask an admin to change its grants under Settings, or sign in with another key.',
 };
 
+const sessionNotAccepted: SignInError = {
+  code: 'UNAUTHENTICATED',
+  message: 'You signed in, but the server did not accept the session.',
+  hint: 'Allow cookies for this site. A proxy must forward them, and must not add a Bearer token of its own.',
+};
+
 type AppState =
   | { status: 'start' }
   | { status: 'invitation'; secret: string }
   | { status: 'sign-in'; refusal: SignInError | null }
+  | { status: 'second-factor' }
   | { status: 'unreachable'; error: RequestError }
   | { status: 'console'; viewer: Viewer; after: string };
 
@@ -64,6 +72,8 @@ export const App = () => {
       setState({ status: 'console', viewer, after });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
+      if (error.errors.some(({ code }) => code === 'SECOND_FACTOR_REQUIRED'))
+        return setState({ status: 'second-factor' });
       const isUnauthenticated = error.errors.some(({ code }) => code === 'UNAUTHENTICATED');
       if (isUnauthenticated) clearBrowserStorage();
       setState(isUnauthenticated ? { status: 'sign-in', refusal } : { status: 'unreachable', error });
@@ -96,7 +106,13 @@ export const App = () => {
   if (state.status === 'sign-in')
     return (
       <Suspense>
-        <SignIn refusal={state.refusal} onDone={() => void loadViewer()} />
+        <SignIn refusal={state.refusal} onDone={() => void loadViewer(sessionNotAccepted)} />
+      </Suspense>
+    );
+  if (state.status === 'second-factor')
+    return (
+      <Suspense>
+        <RequiredSecondFactor />
       </Suspense>
     );
   if (state.status === 'unreachable')

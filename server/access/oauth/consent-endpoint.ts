@@ -8,6 +8,7 @@ import type { Log } from '../../platform/log.ts';
 import { readJsonBody } from '../../platform/read-json.ts';
 import type { Principal } from '../principals.ts';
 import { createRateLimiter } from '../rate-limits.ts';
+import { type SecondFactors, secondFactorRequired } from '../second-factors.ts';
 import type { SessionCookie } from '../session-cookie.ts';
 import { type Session, type Sessions, signInsPerMinute } from '../sessions.ts';
 import { parseAuthorizationRequest, toRedirectUrl } from './authorization-request.ts';
@@ -18,18 +19,20 @@ const bodySchema = z.strictObject({ approve: z.boolean() });
 
 export const createConsentEndpoint = ({
   sessions,
+  secondFactors,
   codes,
   cookie,
   redirectUrls,
-  isSameOrigin,
+  assertSameOrigin,
   getIssuer,
   log,
 }: {
   sessions: Sessions;
+  secondFactors: SecondFactors;
   codes: AuthorizationCodes;
   cookie: SessionCookie;
   redirectUrls: readonly string[];
-  isSameOrigin: (request: IncomingMessage) => boolean;
+  assertSameOrigin: (request: IncomingMessage, message: string) => void;
   getIssuer: (request: IncomingMessage) => string;
   log: Log;
 }): Endpoint => {
@@ -40,20 +43,20 @@ export const createConsentEndpoint = ({
     message: 'too many confirmations by this person',
   });
 
-  /** A key names no person, and anyone who gets hold of a sign-in link can use it. */
+  /**
+   * A key names no person, and anyone who gets hold of a sign-in link can use it.
+   * @throws Failure SECOND_FACTOR_REQUIRED
+   */
   const findPerson = (request: IncomingMessage): { session: Session; holder: Principal } | null => {
     const found = sessions.authenticate(cookie.read(request.headers.cookie) ?? '');
-    return found?.session.method === 'PASSWORD' || found?.session.method === 'OIDC' ? found : null;
+    if (found?.session.method !== 'PASSWORD' && found?.session.method !== 'OIDC') return null;
+    if (secondFactors.isMissingFor(found.holder)) throw secondFactorRequired(getIssuer(request));
+    return found;
   };
 
   const respond = async (request: IncomingMessage): Promise<ConsentPrompt | ConsentResult> => {
     // The console's pages cannot be framed, so its origin also proves that the person sees the page.
-    if (!isSameOrigin(request))
-      throw new Failure(
-        'FORBIDDEN',
-        'a client can only be confirmed on Skep’s own page',
-        'open the page at its own address; if a proxy changes it, set SKEP_CONSOLE_URL',
-      );
+    assertSameOrigin(request, 'a client can only be confirmed on Skep’s own page');
     const { searchParams } = new URL(request.url ?? '/', 'http://localhost');
     const authorization = parseAuthorizationRequest(searchParams, redirectUrls);
     const redirect = (result: Readonly<Record<string, string>>): ConsentResult => ({

@@ -31,6 +31,16 @@ const sendError = (_: IncomingMessage, response: ServerResponse, cause: unknown)
   sendJson(response, status, { error, error_description: message });
 };
 
+/** RFC 6749, section 5.2, requires the challenge. Some libraries then show only the challenge, so it has the reason too. */
+const refuseClientSecret = (response: ServerResponse): void => {
+  const description = 'clients have no secret: set token_endpoint_auth_method to none';
+  response.setHeader(
+    'www-authenticate',
+    `Basic realm="Skep", error="invalid_client", error_description="${description}"`,
+  );
+  sendJson(response, 401, { error: 'invalid_client', error_description: description });
+};
+
 const invalidRequest = (message: string): Failure => new Failure('BAD_USER_INPUT', message);
 
 /** @throws Failure BAD_USER_INPUT */
@@ -73,6 +83,9 @@ export const createTokenEndpoints = ({
         error: 'unsupported_grant_type',
         error_description: 'grant_type must be authorization_code',
       });
+    // With a client_id in the body, the header may be that of a proxy.
+    if (!form.has('client_id') && /^Basic\s/i.test(request.headers.authorization ?? ''))
+      return refuseClientSecret(response);
     const sourceAddress = getSourceAddress(request);
     const exchange = {
       code: requireParameter(form, 'code'),

@@ -158,7 +158,7 @@ operationMutation(addSecondFactorMutation, {
 
 operationMutation(removeSecondFactorMutation, {
   description:
-    'Removes the second factor of an account and ends its sessions, except the one that sends this request. Removing another person’s requires key:admin and at least the rights of that account. CODE_REQUIRED, CODE_INVALID.',
+    'Removes the second factor of an account and ends its sessions, except the one that sends this request, unless the server requires a second factor. Removing another person’s requires key:admin and at least the rights of that account. CODE_REQUIRED, CODE_INVALID.',
   fields: (t) => ({
     account: t.string({ description: 'Name or id. Default: your own account.' }),
     code: t.string({ description: 'Required for your own account. A dry run also uses it up.' }),

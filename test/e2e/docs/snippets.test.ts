@@ -38,7 +38,7 @@ const schemaText = read('schema.graphql');
 const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => filesIn(folder, '.ts'));
 
 describe('snippets', () => {
-  // bash, js, python, ts and graphql are run, console is run and its output compared, yaml is a fleet or stack file; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini and dockerfile are for another machine; nginx is run by nginx.long.test.ts, haproxy by mesh/load-balancer.long.real.test.ts; text is a drawing.
+  // bash, js, python, ts and graphql are run, console is run and its output compared, yaml is a fleet or stack file; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini and dockerfile are for another machine; nginx and caddyfile are run by proxy-recipe.ts, haproxy by mesh/load-balancer.long.real.test.ts; text is a drawing.
   it('are in a language that is checked', () => {
     expect([...new Set(snippets.map(({ language }) => language))].sort()).toEqual(
       expect.arrayContaining(['bash', 'graphql']),
@@ -58,6 +58,7 @@ describe('snippets', () => {
             'ini',
             'dockerfile',
             'nginx',
+            'caddyfile',
             'haproxy',
             'text',
             'yaml',

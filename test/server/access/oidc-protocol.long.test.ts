@@ -416,7 +416,10 @@ it('behind TLS the cookies are Secure, and the provider gets the public address'
   try {
     const own = getOrigin(server);
     const browser = createHeadlessBrowser();
-    const begun = await browser.request(`${own}/session/oidc`);
+    // This proxy changes the Host header, which must not make the browser loop.
+    const { location } = await browser.request(`${own}/session/oidc`);
+    expect(location).toBe(`${console1}/session/oidc?redirected=yes`);
+    const begun = await browser.request((location ?? '').replace(console1, own));
     expect(begun.setCookies).toEqual([
       expect.stringMatching(/^__Host-skep_signin=.*; Path=\/; .*; HttpOnly; SameSite=Lax; Secure$/),
     ]);

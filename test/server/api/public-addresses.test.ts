@@ -22,6 +22,9 @@ it('a self-signed certificate that is renewed for another name keeps its pin, an
   expect(new X509Certificate(after).subject).not.toBe(new X509Certificate(before).subject);
 });
 
+const behindProxy = { SKEP_BEHIND_PROXY: 'yes', SKEP_CONSOLE_URL: 'https://example.org' };
+const ownAgentUrl = { SKEP_AGENT_URL: 'wss://example.org:4000/agent' };
+
 it.each([
   [{ SKEP_BEHIND_PROXY: 'yes' }, [/Set SKEP_CONSOLE_URL/]],
   [
@@ -29,8 +32,26 @@ it.each([
     [/only at the root.*https:\/\/example.org\/skep\/graphql/],
   ],
   [{ SKEP_BEHIND_PROXY: 'yes', SKEP_CONSOLE_URL: 'https://example.org/' }, []],
+  [{ SKEP_CONSOLE_URL: 'https://example.org/skep' }, [/skep login will not work/]],
+  [{ ...behindProxy, SKEP_CONSOLE_URL: 'http://example.org' }, [/only over HTTPS/]],
+  [
+    { ...behindProxy, ...ownAgentUrl, SKEP_HOST: '0.0.0.0', SKEP_TLS: 'self-signed' },
+    [/502.*remove SKEP_TLS/, /Remove SKEP_AGENT_URL/],
+  ],
+  [{ ...behindProxy, ...ownAgentUrl, SKEP_CONSOLE_URL: 'https://example.org:4000' }, []],
+  [{ ...behindProxy, SKEP_HOST: '0.0.0.0' }, [/without TLS.*SKEP_HOST=127.0.0.1/]],
+  [{ ...behindProxy, SKEP_HOST: '0.0.0.0', SKEP_TRUSTED_PROXIES: '10.0.0.2' }, []],
+  [{ ...behindProxy, SKEP_TRUSTED_PROXIES: '203.0.113.0/24' }, [/Add 127.0.0.1/]],
+  [{ ...behindProxy, SKEP_TRUSTED_PROXIES: 'Loopback, 203.0.113.0/24' }, []],
 ])('%o is accepted with the warnings %o', (env, warnings) => {
   expect(findAddressWarnings(readConfig(env))).toEqual(warnings.map((each) => expect.stringMatching(each)));
+});
+
+it.each([
+  [{ SKEP_TRUSTED_PROXIES: '10.0.0.2' }, 'SKEP_TRUSTED_PROXIES: also set SKEP_BEHIND_PROXY=yes'],
+  [{ ...behindProxy, SKEP_TRUSTED_PROXIES: 'cdn.example' }, /SKEP_TRUSTED_PROXIES: .*cdn.example.*subnets/],
+])('%o is refused', (env, message) => {
+  expect(() => readConfig(env)).toThrow(message);
 });
 
 it('below a path, the command to connect has the URL of the API', () => {

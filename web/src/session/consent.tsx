@@ -6,6 +6,7 @@ import { CopyField } from '../ui/copy-field.tsx';
 import { Loading } from '../ui/notice.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
 import { AuthPage, Refusal } from './auth-page.tsx';
+import RequiredSecondFactor from './required-second-factor.tsx';
 import { type SignInError, signOut, toSignInError, unreachableError } from './session.ts';
 import SignIn from './sign-in.tsx';
 
@@ -62,6 +63,7 @@ export default () => {
   useEffect(() => void send(), [send]);
 
   if (state === null || 'redirectUrl' in state) return <Loading what="Skep" />;
+  if ('error' in state && state.error.code === 'SECOND_FACTOR_REQUIRED') return <RequiredSecondFactor />;
   if ('error' in state)
     return (
       <AuthPage title="This sign-in cannot continue">

@@ -26,6 +26,23 @@ export const CodeField = ({
   />
 );
 
+export const CurrentPasswordField = ({
+  value,
+  onChange,
+}: {
+  value: string;
+  onChange: (value: string) => void;
+}) => (
+  <TextField
+    label="Current password"
+    type="password"
+    autoComplete="current-password"
+    value={value}
+    onChange={onChange}
+    required
+  />
+);
+
 /**
  * @param accepted a name and password that are known to be right, so that only the code is missing.
  * @param onSignIn resolves with the error of the attempt, or null.

@@ -1,27 +1,10 @@
-// The field and dialog for setting a password. The password is sent only to the server.
+// The dialog for setting a password. The password is sent only to the server.
 import { useState } from 'react';
 import { SetPasswordDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { NewPasswordField } from '../session/new-password-field.tsx';
-import { TextField } from '../ui/field.tsx';
-
-export const CurrentPasswordField = ({
-  value,
-  onChange,
-}: {
-  value: string;
-  onChange: (value: string) => void;
-}) => (
-  <TextField
-    label="Current password"
-    type="password"
-    autoComplete="current-password"
-    value={value}
-    onChange={onChange}
-    required
-  />
-);
+import { CurrentPasswordField } from '../session/password-form.tsx';
 
 /**
  * @param account another user's account, or null for the viewer's own, which requires the current password.

@@ -1,30 +1,18 @@
-// The dialogs with which users add and remove their own second factor. The secret is generated in the browser.
-import { Secret, TOTP } from 'otpauth';
+// The dialogs with which users add and remove their own second factor.
 import { useState } from 'react';
-import { renderSVG } from 'uqr';
-import { capitalize } from '../../../shared/wording.ts';
 import { AddSecondFactorDocument, RemoveSecondFactorDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
-import { CodeField } from '../session/password-form.tsx';
+import { CodeField, CurrentPasswordField } from '../session/password-form.tsx';
+import { SecondFactorAdded, useSecondFactorFields } from '../session/second-factor-fields.tsx';
 import { useViewer } from '../session/viewer.tsx';
-import { CopyField } from '../ui/copy-field.tsx';
-import { CurrentPasswordField } from './password.tsx';
 
 type DialogProps = { onChanged: () => void; onClose: () => void };
 
 const AddDialog = ({ onChanged, onClose }: DialogProps) => {
   const request = useRequest();
   const { name } = useViewer();
-  const [totp] = useState(
-    () =>
-      new TOTP({ issuer: 'Skep', label: `${name} (${location.hostname})`, secret: new Secret({ size: 20 }) }),
-  );
-  const [currentPassword, setCurrentPassword] = useState('');
-  const [code, setCode] = useState('');
-  const secret = totp.secret.base32;
-  // Scanners need a light margin of four modules, also in the dark theme.
-  const qrCode = `data:image/svg+xml,${encodeURIComponent(renderSVG(totp.toString(), { border: 4 }))}`;
+  const { fields, input } = useSecondFactorFields(name);
   return (
     <OneTimeResultDialog<readonly { message: string }[]>
       title="Add a second factor"
@@ -32,27 +20,15 @@ const AddDialog = ({ onChanged, onClose }: DialogProps) => {
       submitLabel="Add the second factor"
       permission="session:create"
       run={async (reason) => {
-        const input = { secret, code, currentPassword, reason };
-        const { state, warnings, failure } = (await request(AddSecondFactorDocument, { input })).act;
+        const { act } = await request(AddSecondFactorDocument, { input: { ...input, reason } });
+        const { state, warnings, failure } = act;
         if (state === 'SUCCEEDED') onChanged();
         return { result: state === 'SUCCEEDED' ? warnings : null, failure };
       }}
-      renderResult={(warnings) => (
-        <>
-          <p>From now on, you sign in with your password and a code. If you lose the app, ask an admin.</p>
-          {warnings.map(({ message }) => (
-            <div key={message} className="warning">
-              {capitalize(message)}.
-            </div>
-          ))}
-        </>
-      )}
+      renderResult={(warnings) => <SecondFactorAdded warnings={warnings} />}
       onClose={onClose}
     >
-      <img src={qrCode} alt="QR code of the setup key" width={200} height={200} />
-      <CopyField text={secret} label="setup key" />
-      <CurrentPasswordField value={currentPassword} onChange={setCurrentPassword} />
-      <CodeField value={code} onChange={setCode} />
+      {fields}
     </OneTimeResultDialog>
   );
 };
@@ -64,7 +40,7 @@ const RemoveDialog = ({ onChanged, onClose }: DialogProps) => {
   return (
     <OneTimeResultDialog<true>
       title="Remove your second factor"
-      text="Your password alone then signs you in. Your other sessions end."
+      text="Your other sessions end, and your password alone signs you in. If this server requires a second factor, you must sign in again and add a new one."
       submitLabel="Remove the second factor"
       permission="session:create"
       run={async (reason) => {

@@ -1,12 +1,9 @@
 // What the queries for outages and gaps share: their scope, time range and pages.
 import type { Context } from '../../../graphql/context.ts';
 import { type KeysetArgs, type Page, paginateByKeyset } from '../../../graphql/pagination.ts';
+import { assertTimeRange, type TimeRange } from '../../../platform/time-range.ts';
 
-type PeriodFilter = {
-  cluster?: string | null | undefined;
-  since?: Date | null | undefined;
-  until?: Date | null | undefined;
-};
+type PeriodFilter = TimeRange & { cluster?: string | null | undefined };
 type Period = { id: string; startedAt: Date };
 
 export const periodFilterDescriptions = {
@@ -74,7 +71,9 @@ export const paginatePeriods = <T extends Period>(
   filter: PeriodFilter,
   page: KeysetArgs,
   findMany: (query: ReturnType<typeof toQuery>) => Promise<T[]>,
-): Promise<Page<T>> =>
-  paginateByKeyset<T, string>(page, 100, toKey, isKey, (range) =>
+): Promise<Page<T>> => {
+  assertTimeRange(filter);
+  return paginateByKeyset<T, string>(page, 100, toKey, isKey, (range) =>
     findMany(toQuery(listVisibleClusterIds(context, filter.cluster), filter, range)),
   );
+};
