@@ -1,7 +1,7 @@
 // The nginx example of docs/server/tls.md, run by a real nginx with only its names, ports and files replaced.
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { join } from 'node:path';
@@ -12,18 +12,12 @@ import { readLog, reservePort, startAgent } from '../../../lab/processes.ts';
 import { openCertificate } from '../../../server/api/certificate.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
 import { engines } from '../../support/engines.ts';
+import { formatNginxSite, nginx as nginxProxy, startNginx } from '../../support/reverse-proxies.ts';
 import { type CliRunner, createCliRunner } from '../../support/skep.ts';
-import { readSnippets } from '../../support/snippets.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
-const program = ['/usr/sbin/nginx', '/usr/bin/nginx'].find((path) => existsSync(path));
-const skipReason = program === undefined ? 'no nginx: apt-get install nginx-light' : null;
-if (skipReason !== null && process.env.CI === 'true') throw new Error(`CI has ${skipReason}`);
-
-const [example = ''] = readSnippets('docs/server/tls.md').flatMap(({ language, text }) =>
-  language === 'nginx' ? text : [],
-);
+const { skipReason } = nginxProxy;
 
 describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : ` (${skipReason})`}`, () => {
   let system: System;
@@ -75,23 +69,10 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
     mkdirSync(folder);
     ca = (await openCertificate({ kind: 'self-signed' }, folder, ['127.0.0.1']))?.cert ?? '';
     caFile = join(folder, 'tls-certificate.pem');
-    const [site, broken] = ports.map((port) =>
-      example
-        .replace('listen 443', `listen 127.0.0.1:${port}`)
-        .replaceAll(/\/etc\/ssl\/\S+(?=;)/g, join(folder, 'tls.pem'))
-        .replace('127.0.0.1:4000', new URL(system.server.url).host),
+    const [site = '', broken = ''] = ports.map((port) =>
+      formatNginxSite({ port, pemFile: join(folder, 'tls.pem'), upstream: new URL(system.server.url).host }),
     );
-    const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-      (kind) => `${kind}_temp_path ${kind};`,
-    );
-    writeFileSync(
-      join(folder, 'nginx.conf'),
-      `daemon off; master_process off; pid nginx.pid; events {}
-       http { access_log off; ${temporary.join(' ')} ${site} ${broken?.replaceAll(/^.*upgrade.*$/gim, '')} }`,
-    );
-    nginx = spawn(program ?? '', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr'], {
-      stdio: ['ignore', 'ignore', 'inherit'],
-    });
+    nginx = startNginx(folder, [site, broken.replaceAll(/^.*upgrade.*$/gim, '')]);
     skep = createCliRunner(system.dir, {
       SKEP_SERVER: origin,
       SKEP_KEY: system.server.adminKey,

@@ -1,39 +1,21 @@
 // Starts a real Gitea on loopback, with its own SSH server and one admin.
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { reservePort } from '../../../lab/processes.ts';
+import { canInstallProgram, installProgram } from '../conda-program.ts';
 import { until } from '../until.ts';
 
 const run = promisify(execFile);
-const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
 
-export const canStartGitea = (): boolean => isInstalled('gitea') || isInstalled('micromamba');
+export const canStartGitea = (): boolean => canInstallProgram('gitea');
 export const giteaMissing = 'needs gitea, or micromamba to install it from conda-forge';
 
 /** Gitea refuses to run as root. Its program must therefore be in a folder that `nobody` can read. */
 const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
 const admin = { name: 'team', password: 'password-of-the-test' };
-
-const installGitea = async (): Promise<string> => {
-  if (isInstalled('gitea')) return 'gitea';
-  const prefix = '/var/tmp/skep-gitea';
-  const program = join(prefix, 'bin/gitea');
-  if (!existsSync(program))
-    await run('micromamba', [
-      'create',
-      '--yes',
-      '--quiet',
-      '--prefix',
-      prefix,
-      '--channel',
-      'conda-forge',
-      'gitea',
-    ]);
-  return program;
-};
 
 const formatConfig = (folder: string, httpPort: number, sshPort: number): string => `
 WORK_PATH = ${folder}
@@ -57,7 +39,7 @@ ENABLED = false
 `;
 
 export const startGitea = async () => {
-  const program = await installGitea();
+  const program = await installProgram('gitea');
   // Gitea runs its hooks from this folder, which /dev/shm may not allow.
   const folder = mkdtempSync('/var/tmp/skep-gitea-');
   const [httpPort, sshPort] = [await reservePort(), await reservePort()];
