@@ -67,6 +67,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   resumeStack: 'stack resume',
   revealJoinToken: 'swarm join-token',
   revealUnlockKey: 'swarm unlock-key',
+  revokeAccess: null,
   revokeApiKey: 'key revoke',
   revokeEnrolment: 'enrolment revoke',
   revokeHost: 'host revoke',

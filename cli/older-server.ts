@@ -74,8 +74,16 @@ export const fragmentsAfter030 = [
   'EnrolmentJoinFields',
 ];
 
-/** The fragments of that sort that 0.4.0 cannot serve either. */
-export const fragmentsAfter040 = ['NodeHealthFields', 'AdviceFields'];
+/** The fragments of that sort that 0.4.0 cannot serve either. 0.5.0 lacks the creators. */
+export const fragmentsAfter040 = [
+  'NodeHealthFields',
+  'AdviceFields',
+  'ApiKeyCreator',
+  'AccountCreator',
+  'WebhookCreator',
+  'NotificationChannelCreator',
+  'RepositoryCreator',
+];
 
 /** Matches each error that a server can report first about the fragments after 0.3.0. */
 const missingDetailsPattern =
@@ -88,7 +96,7 @@ export type ServerAge = 0 | 1 | 2 | 3 | 4;
 export const inferServerAge = (error: unknown): ServerAge => {
   const message = error instanceof Error ? error.message : '';
   const isRejected = (field: string): boolean => message.startsWith(`Cannot query field "${field}" `);
-  if ([...fieldsAfter040, 'health', 'adviceCause'].some(isRejected)) return 1;
+  if ([...fieldsAfter040, 'health', 'adviceCause', 'createdBy'].some(isRejected)) return 1;
   if (fieldsAfter030.some(isRejected) || missingDetailsPattern.test(message)) return 2;
   if (newestFields.some(isRejected)) return 3;
   return message.startsWith('Cannot query field "services" on type "Impact"') ||

@@ -7,7 +7,11 @@ import { getCause } from './output/format-finding.ts';
 import { type PrintedWarnings, printWarnings } from './output/warnings.ts';
 import type { Session } from './session.ts';
 
-const requireConfirmation = async (session: Session): Promise<void> => {
+export const mayAskUser = ({ settings }: Session, { yes = false }: { yes?: boolean }): boolean =>
+  !yes && settings.confirm && process.stdin.isTTY === true;
+
+/** @throws CliError DECLINED */
+export const requireConfirmation = async (session: Session): Promise<void> => {
   if (!(await confirm('Continue?', 'Add --yes', session.signal)))
     throw new CliError('refused', 'DECLINED', 'The change was not confirmed, so it was not made.');
 };
@@ -20,10 +24,10 @@ const requireConfirmation = async (session: Session): Promise<void> => {
 export const reviewChange = async (
   session: Session,
   dryRun: OperationFieldsFragment,
-  { yes = false }: { yes?: boolean },
+  options: { yes?: boolean },
   printed: PrintedWarnings,
 ): Promise<void> => {
-  const mayAsk = !yes && session.settings.confirm && process.stdin.isTTY === true;
+  const mayAsk = mayAskUser(session, options);
   // Only the stacks whose data is at risk wait, and the sync deploys the others.
   const runsInPart = dryRun.action === 'syncRepository' && dryRun.failure?.code === 'PROTECTED_DATA';
   if (dryRun.failure && !runsInPart) {

@@ -2,7 +2,7 @@
 // stored records and older servers have it. The parent of a new operation is its `parentId`.
 
 const parentPattern =
-  /^(?:fleet|undo|rebuild|replacement|decommission) ([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})(?:: |$)/;
+  /^(?:fleet|undo|rebuild|replacement|decommission|revocation) ([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})(?:: |$)/;
 
 /** A caller can imitate such a reason, so only the parent itself can confirm its steps. */
 export const parseParentId = (reason: string | null): string | undefined =>

@@ -23,6 +23,7 @@ const featureGroups = {
   ],
   'disaster-recovery': ['what-if', 'recovery', 'rebuild'],
   monitoring: ['node-faults', 'problems', 'webhooks', 'notifications', 'metrics', 'tracing'],
+  people: ['offboarding'],
 };
 
 /** The folders of server/ in a line: each imports only from those before it. */

@@ -1,4 +1,5 @@
 // `skep account`: manages the users who sign in to the console with a name and a password.
+
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -24,10 +25,18 @@ import {
   resolveGrants,
 } from '../grants.ts';
 import { lacksInvitations } from '../older-server.ts';
+import { withCreatorOnTerminal } from '../output/creator-column.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { parseRole, resolvePermissions } from '../permissions.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
+import {
+  addRevokeAccessOptions,
+  createAccountChange,
+  type RevokeAccessOptions,
+  revokesAccess,
+  runRevokeAccess,
+} from '../revoke-access.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { collectText, readOrPromptPassword } from '../values.ts';
@@ -168,12 +177,18 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
     noOptions,
     async (session) => {
       const accounts = await fetchAccounts(session);
-      printList(session, accounts, createColumns(await loadGrantFormatter(session, accounts)));
+      printList(
+        session,
+        accounts,
+        withCreatorOnTerminal(createColumns(await loadGrantFormatter(session, accounts))),
+      );
       return 'succeeded';
     },
   );
 
-  addSubcommand<AccessOptions & { allClusters?: boolean; disable?: boolean; enable?: boolean }>(
+  addSubcommand<
+    AccessOptions & RevokeAccessOptions & { allClusters?: boolean; disable?: boolean; enable?: boolean }
+  >(
     runtime,
     account,
     'update <name>',
@@ -184,20 +199,36 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
         'account update alice --role admin',
         'account update dana --grant viewer --grant operator:stack=blog',
         'account update bob --disable',
+        'account update bob --disable --revoke-access --keep deploy',
       ],
     },
     (command) =>
-      addAccessOptions(command, '; replaces all grants')
-        .option('--all-clusters', 'for all clusters')
-        .option('--disable', 'the account can no longer sign in')
-        .option('--enable', 'the account can sign in again'),
+      addRevokeAccessOptions(
+        addAccessOptions(command, '; replaces all grants')
+          .option('--all-clusters', 'for all clusters')
+          .option('--disable', 'the account can no longer sign in')
+          .option('--enable', 'the account can sign in again'),
+      ),
     async (session, [name = ''], options) => {
       const { allClusters, disable, enable } = options;
       if (disable && enable) throw usageError('Use --disable or --enable, not both.');
       const access = await resolveAccess(session, options);
       const disabled = disable ? true : enable ? false : undefined;
       const input = { account: name, ...access, allClusters, disabled };
-      return runAction(session, UpdateAccountDocument, input, options, () => [name]);
+      if (!revokesAccess(options))
+        return runAction(session, UpdateAccountDocument, input, options, () => [name]);
+      const { grant, role, permission, forCluster } = options;
+      const changesMore = grant || role || permission || forCluster || allClusters || enable;
+      const update = createAccountChange(
+        session,
+        UpdateAccountDocument,
+        (id) => ({ ...input, account: id }),
+        options,
+      );
+      return runRevokeAccess(session, name, options, {
+        keepHolder: !disable,
+        before: changesMore ? update : undefined,
+      });
     },
   );
 
@@ -231,13 +262,22 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
       runAction(session, RemoveSecondFactorDocument, { account: name }, options, () => [name]),
   );
 
-  addSubcommand(
+  addSubcommand<RevokeAccessOptions>(
     runtime,
     account,
     'rm <name>',
-    { summary: 'Delete an account', aliases: ['remove'], isAction: true, examples: ['account rm alice'] },
-    noOptions,
-    (session, [name = ''], options) =>
-      runAction(session, DeleteAccountDocument, { account: name }, options, () => [name]),
+    {
+      summary: 'Delete an account',
+      aliases: ['remove'],
+      isAction: true,
+      examples: ['account rm alice', 'account rm alice --revoke-access'],
+    },
+    addRevokeAccessOptions,
+    async (session, [name = ''], options) => {
+      if (!revokesAccess(options))
+        return runAction(session, DeleteAccountDocument, { account: name }, options, () => [name]);
+      const after = createAccountChange(session, DeleteAccountDocument, (id) => ({ account: id }), options);
+      return runRevokeAccess(session, name, options, { after });
+    },
   );
 };

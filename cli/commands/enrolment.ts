@@ -12,6 +12,7 @@ import {
   RevokeEnrolmentDocument,
   WhoamiDocument,
 } from '../generated/documents.ts';
+import { creatorColumn } from '../output/creator-column.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
@@ -25,7 +26,7 @@ const columns: Column<EnrolmentsQuery['enrolments'][number]>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ hostName }) => hostName ?? ''],
   ['STATE', ({ state }) => capitalize(state)],
-  ['CREATED BY', ({ createdBy }) => createdBy?.name ?? ''],
+  creatorColumn,
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['EXPIRES', ({ expiresAt }) => expiresAt],
   [

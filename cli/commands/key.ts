@@ -1,10 +1,12 @@
 // `skep key`: manages the API keys of frontends, scripts and users.
+
 import type { Command } from 'commander';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
   type ApiKeyFieldsFragment,
   ApiKeysDocument,
+  type ApiKeysQuery,
   CreateApiKeyDocument,
   RevokeApiKeyDocument,
   type Role,
@@ -17,15 +19,22 @@ import {
   loadGrantFormatter,
   resolveGrants,
 } from '../grants.ts';
+import { creatorColumn } from '../output/creator-column.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { parseRole, resolvePermissions } from '../permissions.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
+import {
+  addRevokeAccessOptions,
+  type RevokeAccessOptions,
+  revokesAccess,
+  runRevokeAccess,
+} from '../revoke-access.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { collectText, parseDuration } from '../values.ts';
 
-const createColumns = (formatGrants: GrantFormatter): Column<ApiKeyFieldsFragment>[] => [
+const createColumns = (formatGrants: GrantFormatter): Column<ApiKeysQuery['apiKeys'][number]>[] => [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['GRANTS', (key) => formatGrants(key).join(' ')],
@@ -33,6 +42,7 @@ const createColumns = (formatGrants: GrantFormatter): Column<ApiKeyFieldsFragmen
   ['USED', ({ lastUsedAt }) => formatTimeAgo(lastUsedAt)],
   ['EXPIRES', ({ expiresAt }) => expiresAt ?? 'never'],
   ['REVOKED', ({ revokedAt }) => formatTimeAgo(revokedAt)],
+  creatorColumn,
 ];
 
 /** Finds a key by id, or by name among those that are not revoked. A valid key goes before an expired one. */
@@ -151,18 +161,22 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand(
+  addSubcommand<RevokeAccessOptions>(
     runtime,
     key,
     'revoke <key>',
     {
       summary: 'Revoke an API key by name or id',
       isAction: true,
-      examples: ["key revoke deploy --reason 'it was in a log'"],
+      examples: [
+        "key revoke deploy --reason 'it was in a log'",
+        'key revoke laptop --revoke-access --keep deploy',
+      ],
     },
-    noOptions,
+    addRevokeAccessOptions,
     async (session, [ref = ''], options) => {
       const { id, name } = await resolveKey(session, ref, 'revoke');
+      if (revokesAccess(options)) return runRevokeAccess(session, id, options);
       return runAction(session, RevokeApiKeyDocument, { id }, options, () => [name]);
     },
   );

@@ -1,5 +1,6 @@
 // `skep notify`: manages the channels that problems are sent to. Their URLs, tokens and passwords are read from
 // files or standard input.
+
 import { type Command, Option } from 'commander';
 import { sh } from '../../shared/shell-quote.ts';
 import { usageError } from '../cli-error.ts';
@@ -14,6 +15,7 @@ import {
   TestChannelDocument,
   UpdateChannelDocument,
 } from '../generated/documents.ts';
+import { withCreatorOnTerminal } from '../output/creator-column.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { resolveChannel, resolveClusterIds } from '../resolve-names.ts';
@@ -114,7 +116,8 @@ export const addNotify = (runtime: CliRuntime, program: Command): void => {
     { summary: 'List notification channels', aliases: ['list'], examples: ['notify ls'] },
     noOptions,
     async (session) => {
-      printList(session, (await session.request(ChannelsDocument, {})).notificationChannels, columns);
+      const { notificationChannels } = await session.request(ChannelsDocument, {});
+      printList(session, notificationChannels, withCreatorOnTerminal(columns));
       return 'succeeded';
     },
   );

@@ -1,4 +1,5 @@
 // `skep repo`: manages the git repositories that stacks can follow.
+
 import type { Command } from 'commander';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
@@ -6,6 +7,7 @@ import {
   RepositoriesDocument,
   RepositoryStacksDocument,
 } from '../generated/documents.ts';
+import { withCreatorOnTerminal } from '../output/creator-column.ts';
 import { formatJson } from '../output/format-json.ts';
 import { formatRepository, repositoryColumns } from '../output/format-repository.ts';
 import { printList } from '../output/print.ts';
@@ -27,7 +29,7 @@ export const addRepo = (runtime: CliRuntime, program: Command): void => {
     async (session) => {
       const { id: cluster } = await resolveCluster(session);
       const { repositories } = await session.request(RepositoriesDocument, { cluster });
-      printList(session, repositories, repositoryColumns);
+      printList(session, repositories, withCreatorOnTerminal(repositoryColumns));
       return 'succeeded';
     },
   );

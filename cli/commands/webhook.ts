@@ -1,5 +1,6 @@
 // `skep webhook`: manages the receivers of alarms and changes. A URL can contain a secret, so it is read from a
 // file or standard input.
+
 import { type Command, Option } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -12,6 +13,7 @@ import {
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from '../generated/documents.ts';
+import { withCreatorOnTerminal } from '../output/creator-column.ts';
 import { toKebabCase } from '../output/format-operation.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
@@ -100,7 +102,7 @@ export const addWebhook = (runtime: CliRuntime, program: Command): void => {
     noOptions,
     async (session) => {
       const { webhooks } = await session.request(WebhooksDocument, {});
-      printList(session, webhooks, columns);
+      printList(session, webhooks, withCreatorOnTerminal(columns));
       return 'succeeded';
     },
   );

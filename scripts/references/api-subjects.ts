@@ -45,7 +45,8 @@ const apiSubjects: readonly ApiSubject[] = [
   {
     file: 'access.md',
     title: 'Access and the server',
-    pattern: /account|apiKey|session|signIn|password|secondFactor|permission|viewer|serverVersion|backup/i,
+    pattern:
+      /access|account|apiKey|session|signIn|password|secondFactor|permission|viewer|serverVersion|backup/i,
   },
 ];
 

@@ -162,7 +162,7 @@ export const deleteAccountMutation = defineMutation(
 export const deleteAccountAction = (deps: AccountDeps) =>
   defineAction({
     ...deleteAccountMutation,
-    traits: { stackAccess: 'none', removesTarget: true },
+    traits: { stackAccess: 'none' },
     writes: null,
     writesServerData: true,
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],

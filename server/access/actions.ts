@@ -168,7 +168,7 @@ export const revokeApiKeyMutation = defineMutation(
 export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>
   defineAction({
     ...revokeApiKeyMutation,
-    traits: { stackAccess: 'none', removesTarget: true },
+    traits: { stackAccess: 'none' },
     writes: null,
     writesServerData: true,
     namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],

@@ -3,7 +3,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Actor } from '../audit/actor.ts';
 import type { AuditDeps } from '../audit/deps.ts';
-import { auditUnavailable, Failure } from '../platform/failure.ts';
+import { auditUnavailable, Failure, ignoreFailure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import { type Account, noInvitation } from './accounts.ts';
 import { getRecordedCluster } from './delegation.ts';
@@ -37,9 +37,7 @@ export const createInvitations = async ({
       if (invitationExpiresAt) await accounts.update(id, noInvitation);
 
   /** @throws Failure INVITATION_INVALID */
-  const requireValid = (secret: string): Invitation => {
-    const hashed = digest(secret);
-    const account = accounts.list().find(({ id }) => accounts.findRow(id)?.invitationHash === hashed);
+  const requireOpen = (account: Account | null | undefined): Invitation => {
     const issuerJson = account && accounts.findRow(account.id)?.invitationIssuerJson;
     const expiresAt = account?.invitationExpiresAt;
     if (!account || !issuerJson || !expiresAt || expiresAt <= clock.now())
@@ -56,6 +54,12 @@ export const createInvitations = async ({
     return { account, issuer, expiresAt };
   };
 
+  /** @throws Failure INVITATION_INVALID */
+  const requireValid = (secret: string): Invitation => {
+    const hashed = digest(secret);
+    return requireOpen(accounts.list().find(({ id }) => accounts.findRow(id)?.invitationHash === hashed));
+  };
+
   return {
     /** Replaces the account's invitation. The returned secret is shown only once. */
     issue: async (accountId: string, issuer: Actor): Promise<{ invitation: string; expiresAt: Date }> => {
@@ -69,6 +73,14 @@ export const createInvitations = async ({
       return { invitation, expiresAt };
     },
     requireValid,
+    /** Returns null unless the account has an invitation that would work now. */
+    findExpiry: (accountId: string): Date | null => {
+      try {
+        return requireOpen(accounts.find(accountId)).expiresAt;
+      } catch (error) {
+        return ignoreFailure(error);
+      }
+    },
     /**
      * Sets the password and ends the account's sessions. It signs no one in, so that a second factor still applies.
      * @throws Failure INVITATION_INVALID, RATE_LIMITED, AUDIT_UNAVAILABLE

@@ -12,7 +12,7 @@ import { toActor } from './principals.ts';
 import { createFailedAttemptLimiter, toSourceKey } from './rate-limits.ts';
 import type { SecondFactors } from './second-factors.ts';
 import type { Session, Sessions } from './sessions.ts';
-import type { User, Users } from './users.ts';
+import { accountIssuer, type User, type Users } from './users.ts';
 
 type Credentials = { name: string; password: string };
 
@@ -141,7 +141,7 @@ export const createPasswordSignIn = ({
       kind: 'PERSON',
       id,
       name,
-      issuer: 'skep',
+      issuer: accountIssuer,
       subject: name,
       expiresAt,
       endedAt: null,

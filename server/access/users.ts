@@ -25,6 +25,11 @@ export type User = Principal & {
 export const deriveUserId = (issuer: string, subject: string): string =>
   `${userIdPrefix}${hash('sha256', JSON.stringify([issuer, subject]), 'base64url').slice(0, 22)}`;
 
+/** The issuer of the users who sign in with an account. */
+export const accountIssuer = 'skep';
+
+export const isOidcUser = ({ issuer }: User): boolean => issuer !== accountIssuer;
+
 const toUser = (row: Row): User => ({ ...parseGrantsColumn(row), kind: 'PERSON' });
 
 export type Users = Awaited<ReturnType<typeof createUsers>>;

@@ -37,6 +37,7 @@ import '../features/monitoring/problems/schema.ts';
 import '../features/deploy/undo/schema.ts';
 import '../features/monitoring/webhooks/schema.ts';
 import '../features/monitoring/notifications/schema.ts';
+import '../features/people/offboarding/schema.ts';
 import type { GraphQLSchema } from 'graphql';
 import { builder } from '../graphql/builder.ts';
 import { escapeMessages } from './escape-messages.ts';

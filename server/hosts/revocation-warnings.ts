@@ -19,7 +19,7 @@ export const formatHosts = (hosts: readonly Host[]): string =>
   );
 
 /** Warnings are stored, and callers that are limited to a cluster can read its operations, but no enrolments. */
-export const mayNameEnrolments = (principals: Principals, { clusterId, actor }: Operation): boolean =>
+const mayNameEnrolments = (principals: Principals, { clusterId, actor }: Operation): boolean =>
   clusterId === null && principals.getClusterScope(actor, 'host:enrol') === null;
 
 /** An enrolment contains no join token. A host gets one only by joining, and revoking the host does not take it back. */

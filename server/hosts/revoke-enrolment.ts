@@ -1,15 +1,12 @@
-// The action that revokes an enrolment, and the warning about the open enrolments of a key or account.
+// The action that revokes an enrolment.
 
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { redactText } from '../../shared/redact.ts';
-import { quoteForShell } from '../../shared/shell-quote.ts';
 import { plural } from '../../shared/wording.ts';
-import type { Principals } from '../access/principals.ts';
 import { defineAction } from '../operations/action.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import type { Warning } from '../operations/operation.ts';
-import { findRemovedTarget, type Rule } from '../operations/rules.ts';
 import { Failure } from '../platform/failure.ts';
 import { formatNames } from '../platform/format-names.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
@@ -17,7 +14,7 @@ import { remedies } from '../platform/remedies.ts';
 import type { GetClusterScope } from './actions.ts';
 import { type Enrolment, type Enrolments, minIdPrefixLength } from './enrolments.ts';
 import type { Host } from './host.ts';
-import { formatHosts, listJoinTokenWarnings, mayNameEnrolments } from './revocation-warnings.ts';
+import { formatHosts, listJoinTokenWarnings } from './revocation-warnings.ts';
 
 const formatEnrolments = (enrolments: readonly Enrolment[]): string =>
   formatNames(enrolments.map(({ id, hostName }) => (hostName === null ? id : `${id} (${hostName})`)));
@@ -125,22 +122,3 @@ export const revokeEnrolmentAction = ({
           });
       }),
   });
-
-/** Warns when a key or account ends, because the enrolments that it created stay valid. */
-export const createOpenEnrolmentsRule = ({
-  enrolments,
-  principals,
-}: {
-  enrolments: Enrolments;
-  principals: Principals;
-}): Rule => ({
-  validate: async (operation) => {
-    const creator = findRemovedTarget(operation, ['API_KEY', 'PERSON']);
-    const open = creator ? await enrolments.list({ onlyOpen: true, createdById: creator.id }) : [];
-    if (!creator || open.length === 0) return {};
-    const message = mayNameEnrolments(principals, operation)
-      ? `${creator.name} created ${plural(open.length, 'install command')} that can still add hosts: ${formatEnrolments(open)}. To revoke ${open.length === 1 ? 'it' : 'them'}, run: skep enrolment revoke ${open.map(({ id }) => quoteForShell(id)).join(' ')}`
-      : `${creator.name} created install commands that can still add hosts. Ask an admin of all clusters to check them: skep enrolment ls`;
-    return { warnings: [{ code: 'OPEN_ENROLMENTS', message, target: creator.id }] };
-  },
-});

@@ -31,6 +31,7 @@ const reasonPrefixes: Partial<Record<ActionName, string>> = {
   rebuildCluster: 'rebuild',
   replaceHost: 'replacement',
   decommissionNodes: 'decommission',
+  revokeAccess: 'revocation',
 };
 
 export const getRequester = ({ actor, requestId, sourceAddress }: Operation): Requester => ({

@@ -1,6 +1,8 @@
 // The codes of warnings with their meanings. Programs test for them, so a released code never changes.
 
 export const warningCodes = {
+  ACCESS_NOT_REVOCABLE: 'You may not revoke all that a user or key leaves behind.',
+  ACCESS_REMAINS: 'What a user or key has created or revealed outlasts their own access.',
   ADDRESS_AMBIGUOUS: 'The host has several addresses, and none was chosen.',
   ADDRESS_CHANGED: 'The swarm expects the host at an address that it no longer has.',
   ADDRESS_FAMILY: 'The hosts mix IPv4 and IPv6, which breaks overlay networks.',
@@ -17,6 +19,7 @@ export const warningCodes = {
   ANONYMOUS_DATA: 'A service would lose the data in an anonymous volume.',
   AUTOLOCK_PREVENTS_RECOVERY: 'With autolock, a cluster that loses its quorum must be restored or rebuilt.',
   AVAILABILITY_INHERITED: 'The new node is paused or drained, because the old node was.',
+  CAN_SIGN_IN_AGAIN: 'Only the OpenID provider can keep the user from signing in again.',
   CA_ROTATION_BLOCKED: 'The rotation of the root CA waits for a node that is not Ready.',
   CA_ROTATION_GOES_ON: 'The rotation continues in the swarm, but Skep no longer waits for it.',
   CA_ROTATION_RUNNING: 'A rotation is already running, so Skep waits for it.',

@@ -1,20 +1,9 @@
 // Lists every action that the operation runner can execute, and the rules that it applies to all of them.
 
-import {
-  createAccountAction,
-  deleteAccountAction,
-  setPasswordAction,
-  updateAccountAction,
-} from '../access/account-actions.ts';
-import {
-  createApiKeyAction,
-  createSignInLinkAction,
-  revokeApiKeyAction,
-  updateApiKeyAction,
-} from '../access/actions.ts';
+import { createAccountAction, setPasswordAction } from '../access/account-actions.ts';
+import { createApiKeyAction, createSignInLinkAction } from '../access/actions.ts';
 import type { ApiKeys } from '../access/api-keys.ts';
 import { type InviteAccountDeps, inviteAccountAction } from '../access/invite-account.ts';
-import { revokeSessionAction } from '../access/revoke-session.ts';
 import {
   addSecondFactorAction,
   removeSecondFactorAction,
@@ -87,6 +76,9 @@ import {
   updateWebhookAction,
 } from '../features/monitoring/webhooks/actions.ts';
 import { redeliverAction, testWebhookAction } from '../features/monitoring/webhooks/send-actions.ts';
+import type { OffboardingDeps } from '../features/people/offboarding/item.ts';
+import { revokeAccessAction } from '../features/people/offboarding/revoke-access.ts';
+import { createAccessLossActions } from '../features/people/offboarding/warn-on-loss.ts';
 import { createAutomaticPinActions } from '../features/storage/automatic-pins/actions.ts';
 import { createServiceProtection } from '../features/storage/automatic-pins/service-protection.ts';
 import type { AutomaticPinDeps } from '../features/storage/automatic-pins/validate.ts';
@@ -105,7 +97,7 @@ import type { MemberLinkDeps } from '../hosts/preflight/member-links.ts';
 import { preflightAction } from '../hosts/preflight/preflight.ts';
 import type { PublishedPortDeps } from '../hosts/preflight/published-port-findings.ts';
 import type { RemovedHosts } from '../hosts/removed-hosts.ts';
-import { createOpenEnrolmentsRule, revokeEnrolmentAction } from '../hosts/revoke-enrolment.ts';
+import { revokeEnrolmentAction } from '../hosts/revoke-enrolment.ts';
 import { type UpdateAgentsDeps, updateAgentsAction } from '../hosts/update-agents.ts';
 import type { AnyAction } from '../operations/action.ts';
 import { cancelOperationAction } from '../operations/cancel.ts';
@@ -177,6 +169,7 @@ import { revealJoinTokenAction, rotateJoinTokenAction } from '../swarm/tokens/jo
 
 export type ActionDeps = InviteAccountDeps &
   SecondFactorDeps &
+  OffboardingDeps &
   ConfirmEnrolmentsDeps &
   MemberLinkDeps &
   Pick<MaintenanceDeps, 'dataPaths'> &
@@ -224,7 +217,6 @@ export const createRules = (deps: ActionDeps): Rule[] => [
   createDriftRule(deps),
   createForgottenSourcesRule(deps),
   createRollbackRule(deps),
-  createOpenEnrolmentsRule(deps),
   createResultingStateRule(deps),
   createProtectedDataRule(deps),
   createProtectedServiceRule(deps),
@@ -237,13 +229,10 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     cancelOperationAction(operations, principals),
     sealAuditAction(deps.sealHistory),
     createApiKeyAction(apiKeys, principals, clock),
-    updateApiKeyAction(apiKeys, principals),
-    revokeApiKeyAction(apiKeys, principals),
+    ...createAccessLossActions(deps),
+    revokeAccessAction(deps),
     createSignInLinkAction(principals, deps.tickets),
-    revokeSessionAction(deps),
     createAccountAction(deps),
-    updateAccountAction(deps),
-    deleteAccountAction(deps),
     setPasswordAction(deps),
     inviteAccountAction(deps),
     addSecondFactorAction(deps),

@@ -81,6 +81,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   resumeStack: 'resume the syncs of {stack}',
   revealJoinToken: special.withJoinToken('read'),
   revealUnlockKey: special.withUnlockKey('read'),
+  revokeAccess: 'revoke the access of {user}',
   revokeApiKey: 'revoke {the API key}',
   revokeEnrolment: special.withInstallCommand('revoke'),
   revokeHost: 'revoke {the host}',

@@ -194,6 +194,18 @@ it('omits the health of nodes and the steps of the advice for 0.4.0', () => {
   }
 });
 
+it('omits the creators from the lists of 0.5.0', () => {
+  const released = buildSchema(
+    readFileSync(new URL('../fixtures/releases/0.5.0/schema.graphql', import.meta.url), 'utf8'),
+  );
+  const { WebhooksDocument, ChannelsDocument, RepositoriesDocument } = documents;
+  const lists = [ApiKeysDocument, AccountsDocument, WebhooksDocument, ChannelsDocument, RepositoriesDocument];
+  for (const document of lists.map(String)) {
+    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
+    expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
+  }
+});
+
 it('omits fields however a document is formatted', () => {
   for (const document of [StacksDocument, StackNamesDocument, ServiceNamesDocument, OperationByIdDocument])
     expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 4)))).toEqual(

@@ -1,9 +1,11 @@
 // Keys, sign-in links and new hosts: each secret is shown once and grants the access that it should.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startAgent } from '../../lab/processes.ts';
+import { createKey, isAccepted, signInAsOwner } from '../server/features/people/offboarding/fixture.ts';
 import {
   browserSkipReason,
   findViolations,
@@ -11,7 +13,7 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 
 describe.skipIf(browserSkipReason)(
@@ -98,6 +100,29 @@ describe.skipIf(browserSkipReason)(
       await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
       await page.getByRole('row').getByText('blocked').waitFor();
       await other.context().close();
+    });
+
+    it('all access of a person is revoked in one dialog, except for a key that is kept', async () => {
+      const { system, page, goto } = signed;
+      const { server } = system;
+      const bea = await signInAsOwner(server, 'bea');
+      const [laptop, deploy] = [
+        await createKey(server, bea, 'laptop'),
+        await createKey(server, bea, 'deploy'),
+      ];
+      await deploy.perform('createEnrolment', { name: 'pool' });
+      await bea('revealJoinToken', { role: 'MANAGER' });
+      await bea('createAccount', { name: 'helper', password: 'a very long password', role: 'VIEWER' });
+      await goto('/access');
+      const dialog = await chooseAction(page, 'Actions for bea', 'Revoke all access');
+      await dialog.getByText(/deploy is an API key that bea created. It was last used/).waitFor();
+      await dialog.getByLabel('Revoke deploy').uncheck();
+      await dialog.getByRole('list', { name: 'Warnings' }).getByText('deploy', { exact: true }).waitFor();
+      expect(await findViolations(page)).toEqual([]);
+      await dialog.getByLabel('Type bea to confirm').fill('bea');
+      await confirmAction(dialog, 'Revoke all access', 'left the team');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+      expect([await isAccepted(server, laptop), await isAccepted(server, deploy)]).toEqual([false, true]);
     });
 
     it('a sign-in link is created and works', async () => {

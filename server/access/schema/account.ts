@@ -1,4 +1,5 @@
 // The GraphQL schema for accounts, which sign in with a name and a password.
+
 import { builder, withPermission } from '../../graphql/builder.ts';
 import {
   operationMutation,
@@ -15,6 +16,7 @@ import type { Account } from '../accounts.ts';
 import { canAdminister } from '../delegation.ts';
 import { inviteAccountMutation } from '../invite-account.ts';
 import { addSecondFactorMutation, removeSecondFactorMutation } from '../second-factor-actions.ts';
+import { createdByFieldOptions } from './created-by.ts';
 import { RoleEnum } from './enums.ts';
 import {
   createClustersFieldOptions,
@@ -39,6 +41,7 @@ const AccountRef = builder.objectRef<Account>('Account').implement({
     clusters: t.idList(createClustersFieldOptions(getReportedClusterGrant)),
     grants: t.field(grantsFieldOptions),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
+    createdBy: t.field(createdByFieldOptions),
     hasPassword: t.exposeBoolean('hasPassword', {
       description: 'False until an invited person has chosen one.',
     }),
@@ -53,8 +56,9 @@ const AccountRef = builder.objectRef<Account>('Account').implement({
     invitationExpiresAt: t.field({
       type: 'DateTime',
       nullable: true,
-      description: 'When the open invitation expires. Null if there is none.',
-      resolve: ({ invitationExpiresAt: at }, _, { clock }) => (at && at > clock.now() ? at : null),
+      description:
+        'When the open invitation expires. Null if there is none, or if its issuer has lost the rights for it.',
+      resolve: ({ id }, _, { invitations }) => invitations.findExpiry(id),
     }),
     disabledAt: t.expose('disabledAt', {
       type: 'DateTime',
@@ -91,7 +95,7 @@ operationMutation(createAccountMutation, {
 
 operationMutation(updateAccountMutation, {
   description:
-    'Changes the rights of an account, or disables or enables it. Fields you leave out stay. Its sessions end, unless you only enable it.',
+    'Changes the rights of an account, or disables or enables it. Fields you leave out stay. Its sessions end, unless you only enable it. If it loses access, warnings list what it leaves behind: see `revokeAccess`.',
   fields: (t) => ({
     account: t.string({ required: true, description: 'Name or id.' }),
     role: t.field({ type: RoleEnum }),
@@ -108,7 +112,8 @@ operationMutation(updateAccountMutation, {
 });
 
 operationMutation(deleteAccountMutation, {
-  description: 'Deletes an account and ends its sessions. API keys that it created stay valid.',
+  description:
+    'Deletes an account and ends its sessions. What it created stays valid, and warnings list that: see `revokeAccess`.',
   fields: (t) => ({ account: t.string({ required: true, description: 'Name or id.' }) }),
 });
 

@@ -8,6 +8,7 @@ import type { ApiKey } from '../api-keys.ts';
 import { listGrantPermissions } from '../grants.ts';
 import { roles, stackPermissions } from '../permissions.ts';
 import type { Principal } from '../principals.ts';
+import { createdByFieldOptions } from './created-by.ts';
 import { RoleEnum } from './enums.ts';
 import {
   createClustersFieldOptions,
@@ -52,6 +53,7 @@ export const ApiKeyRef = builder.objectRef<ApiKey>('ApiKey').implement({
     stacks: t.stringList(stacksFieldOptions),
     grants: t.field(grantsFieldOptions),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
+    createdBy: t.field(createdByFieldOptions),
     expiresAt: t.expose('expiresAt', {
       type: 'DateTime',
       nullable: true,

@@ -57,7 +57,7 @@ operationMutation(updateApiKeyMutation, {
 
 operationMutation(revokeApiKeyMutation, {
   description:
-    'Revokes a key and closes its connections at once. Its install commands stay valid; a warning names those that are open.',
+    'Revokes a key and closes its connections at once. What it created stays valid, and warnings list that: see `revokeAccess`.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 

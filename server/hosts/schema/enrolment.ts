@@ -1,6 +1,5 @@
 // The GraphQL type for enrolments.
-import { toActor } from '../../access/principals.ts';
-import { ActorRef } from '../../audit/schema/record.ts';
+import { createdByFieldOptions } from '../../access/schema/created-by.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Enrolment } from '../enrolments.ts';
 import { EnrolmentStateEnum } from './enums.ts';
@@ -15,15 +14,7 @@ export const EnrolmentRef = builder.objectRef<Enrolment>('Enrolment').implement(
       description: 'Name that the host will get. Null: its hostname.',
     }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
-    createdBy: t.field({
-      type: ActorRef,
-      nullable: true,
-      description: 'The key or user that created it, with its current name. Null if Skep no longer knows it.',
-      resolve: ({ createdById }, _, { principals }) => {
-        const creator = principals.find(createdById);
-        return creator && toActor(creator);
-      },
-    }),
+    createdBy: t.field(createdByFieldOptions),
     state: t.field({
       type: EnrolmentStateEnum,
       resolve: (enrolment, _, { enrolments }) => enrolments.getState(enrolment),

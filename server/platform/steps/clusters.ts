@@ -58,6 +58,7 @@ export const clusterCommands = {
     change('rotateJoinToken', ['skep swarm join-token --rotate', role.toLowerCase()], { input: { role } }),
   rotateCA: () => change('rotateCA', ['skep swarm ca --rotate'], { input: {} }),
   showUnlockKey: () => change('revealUnlockKey', ['skep swarm unlock-key'], { view: stepView('UNLOCK_KEY') }),
+  rotateUnlockKey: () => change('rotateUnlockKey', ['skep swarm unlock-key --rotate']),
   showFleet: () => read(['skep fleet show'], { view: stepView('FLEET') }),
   planFleet: () => named.read(['skep fleet plan FILE']),
   applyFleet: () => named.change('applyFleet', ['skep fleet apply FILE'], { view: stepView('FLEET') }),

@@ -1,4 +1,4 @@
-// The commands for what belongs to no cluster: problems, operations, access and receivers of messages.
+// The commands for what belongs to no cluster: problems, operations, silences and receivers of messages.
 import { stepView } from '../next-step.ts';
 import { defineCommands } from './command.ts';
 
@@ -22,9 +22,7 @@ export const serverCommands = {
   cancelOperation: (id: string) =>
     change('cancelOperation', ['skep op cancel', id], { inStack: true, input: { id } }),
   verifyAudit: () => read(['skep audit verify'], { view: stepView('AUDIT_LOG') }),
-  listAccounts: () => read(['skep account ls'], { permission: 'key:admin' }),
-  listKeys: () => read(['skep key ls'], { permission: 'key:admin' }),
-  revokeKey: (id: string) => change('revokeApiKey', ['skep key revoke', id], { view: stepView('API_KEYS') }),
+  deleteSilence: (id: string) => change('deleteSilence', ['skep silence rm', id]),
   listWebhooks: () => read(['skep webhook ls'], { permission: 'webhook:write' }),
   testReceiver: (receiver: Receiver) => {
     const { group, noun, view } = describeReceiver(receiver);

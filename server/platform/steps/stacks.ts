@@ -26,6 +26,9 @@ export const stackCommands = {
     change('syncRepository', ['skep repo sync', repository, stack], {
       input: { repository: id, stacks: [stack] },
     }),
+  revokeApproval: (stack: string, id: string) =>
+    change('revokeStackApprovals', ['skep stack revoke', stack, id]),
+  removeRepository: (name: string) => change('removeRepository', ['skep repo rm', name], repositorySettings),
   showRepository: (name: string) => read(['skep repo show', name], repositorySettings),
   planRepository: (name: string, ref: string) => read(['skep repo plan', name, { ref }]),
   updateRepository: (name: string, flags: Record<string, FlagValue>) =>

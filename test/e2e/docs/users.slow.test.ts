@@ -3,11 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
+import { createRequester, type GraphQLRequester, postGraphQL } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { send } from '../../server/api/raw.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { getOrigin, requestSession, signIn } from '../../support/console-session.ts';
+import { performInSession } from '../../support/credentials.ts';
 import { createManualShell, prepare, withReplacements } from '../../support/manual-shell.ts';
 
 describe('access as documented, on no engines', () => {
@@ -65,9 +66,16 @@ describe('access as documented, on no engines', () => {
       expect(await prepare(shell, 'skep account invite alice')).toContain('The link sets its password.');
       expect(await prepare(shell, "skep account passwd alice <<< 'a long password'")).toBe('alice\n');
     };
+    const createKeysAsAlice = async (): Promise<void> => {
+      const cookie = await signIn(server, { name: 'alice', password: 'a long password' });
+      for (const name of ['laptop', 'deploy']) {
+        const { payload } = await performInSession(server, cookie, 'createApiKey', { name, role: 'VIEWER' });
+        await postGraphQL(server.url, payload.key, '{ viewer { name } }');
+      }
+    };
     await checkConsoleExamples('docs/server/users.md', shell, {
-      before: { 'skep account remove-second-factor': resetPassword },
-      varying: [/\(\w{8}\)/],
+      before: { 'skep account remove-second-factor': resetPassword, 'skep account rm': createKeysAsAlice },
+      varying: [/\(\w{8}\)/, /(?<=(?:laptop|deploy) +)[a-z0-9]{8}(?= )/],
     });
   });
 });

@@ -55,6 +55,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     services: `cluster: "${theirs}"`,
     webhook: `id: "${theirWebhook}"`,
     notificationChannel: `id: "${theirChannel}"`,
+    remainingAccess: `holder: "${theirKey}"`,
     logs: `cluster: "${theirs}", service: "${theirService}"`,
     stacks: `cluster: "${theirs}"`,
     planStack: `input: { cluster: "${theirs}", stack: "shop", files: [{ name: "a.yml", content: "services: {web: {image: x}}" }] }`,

@@ -136,6 +136,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     silences: { permission: 'cluster:read', selection: 'silences { id }' },
     accounts: { permission: 'key:admin', selection: 'accounts { id }' },
     apiKeys: { permission: 'key:admin', selection: 'apiKeys { id }' },
+    remainingAccess: {
+      permission: 'key:admin',
+      selection: 'remainingAccess(holder: "nosuch") { isComplete }',
+    },
     sessions: { permission: null, selection: 'sessions { id }' },
     enrolments: { permission: 'host:enrol', selection: 'enrolments { id }' },
   },
@@ -487,6 +491,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     updateApiKey: {
       permission: 'key:admin',
       selection: `updateApiKey(input: { id: "nosuch", grants: [{ role: VIEWER }], ${dryRun} }) ${operation}`,
+    },
+    revokeAccess: {
+      permission: 'key:admin',
+      selection: `revokeAccess(input: { holder: "nosuch", ${dryRun} }) ${operation}`,
     },
     revokeApiKey: {
       permission: 'key:admin',

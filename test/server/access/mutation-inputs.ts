@@ -121,6 +121,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   revealJoinToken: ({ cluster }) => ({ cluster, role: 'WORKER' }),
   revealUnlockKey: ({ cluster }) => ({ cluster }),
   updateApiKey: ({ key, cluster }) => ({ id: key, grants: [{ role: 'VIEWER', clusters: [cluster] }] }),
+  revokeAccess: ({ key }) => ({ holder: key }),
   revokeApiKey: ({ key }) => ({ id: key }),
   // An enrolment belongs to no cluster: hosts/revoke-enrolment.test.ts.
   revokeEnrolment: null,

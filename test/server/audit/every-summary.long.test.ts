@@ -230,6 +230,7 @@ it('changes access and notifications', async () => {
   await run('removeSecondFactor', { account: 'tina' });
   await run('inviteAccount', { name: 'ann' });
   await run('updateAccount', { account: 'ann', disabled: true });
+  await run('revokeAccess', { holder: 'ann' });
   await run('deleteAccount', { account: 'ann' });
   const { url } = receiver;
   const { id } = (await run('createWebhook', { name: 'pager', url, alarms: ['NODE_DOWN'] })).payload.webhook;

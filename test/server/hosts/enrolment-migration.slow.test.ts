@@ -1,4 +1,4 @@
-// Hosts that 0.3.0 stored are linked to their enrolments, in both databases.
+// Hosts that 0.3.0 stored are linked to their enrolments, and repositories to their creators, in both databases.
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -19,13 +19,22 @@ const insert = `
   INSERT INTO "AuditRecord"
     ("seq", "at", "phase", "action", "actorKind", "actorId", "actorName", "targetsJson", "changesJson", "previousHash", "hash")
     VALUES (1, ${time}, 'OBSERVED', 'enrolHost', 'AGENT', 'audited', 'a', '[]', '[]', '', '');
-  INSERT INTO "AuditTarget" ("seq", "kind", "targetId") VALUES (1, 'HOST', 'audited'), (1, 'ENROLMENT', 'line')`;
+  INSERT INTO "AuditTarget" ("seq", "kind", "targetId") VALUES (1, 'HOST', 'audited'), (1, 'ENROLMENT', 'line');
+  INSERT INTO "Repository"
+    ("id", "clusterId", "name", "url", "intervalSeconds", "hostKeysJson", "secretsSealed", "statusJson", "createdAt")
+    VALUES ('audited', 'c', 'a', '', 60, '[]', '', '{}', ${time}), ('sealed', 'c', 'b', '', 60, '[]', '', '{}', ${time});
+  INSERT INTO "AuditRecord"
+    ("seq", "at", "phase", "action", "actorKind", "actorId", "actorName", "targetsJson", "changesJson", "previousHash", "hash")
+    VALUES (2, ${time}, 'INTENT', 'addRepository', 'API_KEY', 'key', 'k', '[]', '[]', '', '');
+  INSERT INTO "AuditTarget" ("seq", "kind", "targetId") VALUES (2, 'REPOSITORY', 'audited')`;
 const select = 'SELECT "id", "enrolmentId" FROM "Host" ORDER BY "id"';
 const expected = [
   { id: 'audited', enrolmentId: 'line' },
   { id: 'last', enrolmentId: 'line' },
   { id: 'sealed', enrolmentId: null },
 ];
+const selectCreators = 'SELECT "createdById" FROM "Repository" ORDER BY "id"';
+const expectedCreators = [{ createdById: 'key' }, { createdById: null }];
 
 const copyReleasedMigrations = (): string => {
   const folder = createTemporaryFolder();
@@ -45,6 +54,7 @@ it('migrates SQLite', async () => {
   const after = openSqlite(file);
   onTestFinished(() => void after.close());
   expect(after.prepare(select).all()).toEqual(expected);
+  expect(after.prepare(selectCreators).all()).toEqual(expectedCreators);
 });
 
 it('migrates PostgreSQL', async () => {
@@ -56,4 +66,5 @@ it('migrates PostgreSQL', async () => {
   await session.client.query(insert);
   await migratePostgres(session, MIGRATIONS);
   expect((await session.client.query(select)).rows).toEqual(expected);
+  expect((await session.client.query(selectCreators)).rows).toEqual(expectedCreators);
 });

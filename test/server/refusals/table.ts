@@ -646,6 +646,12 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       recorded: { grants: [{ role: 'viewer' }] },
     },
     {
+      mutation: 'revokeAccess',
+      code: 'NOT_FOUND',
+      of: 'a user or key that is not there',
+      input: () => ({ holder: unknownId }),
+    },
+    {
       mutation: 'revokeApiKey',
       code: 'NOT_FOUND',
       of: 'a key that is not there',
@@ -958,6 +964,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   revokeEnrolment: ['AMBIGUOUS_REFERENCE', 'HOSTS_REMAIN', 'JOIN_TOKEN_KNOWN', 'NOTHING_CHANGED'],
   // auto-join/restore.slow.test.ts; the last is a warning.
   confirmEnrolments: ['AMBIGUOUS_REFERENCE', 'FORBIDDEN', 'NOTHING_CHANGED'],
+  // offboarding/offboarding.slow.test.ts
+  revokeAccess: ['AMBIGUOUS_REFERENCE'],
   // Warnings: hosts/revoke-enrolment.test.ts
   revokeHost: ['OPEN_ENROLMENTS', 'JOIN_TOKEN_KNOWN'],
   // webhooks/

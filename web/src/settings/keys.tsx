@@ -1,4 +1,5 @@
 // The settings page for API keys, which scripts and pipelines use.
+
 import { useState } from 'react';
 import {
   ApiKeysDocument,
@@ -21,10 +22,12 @@ import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { creatorColumn } from './creator-column.ts';
 import { SettingsLayout } from './frame.tsx';
 import { GrantList, useOwnerError } from './grant.tsx';
 import { findGrantsError, toGrantDrafts, toGrantInputs } from './grant-draft.ts';
 import { GrantFields, useNewGrants } from './grant-fields.tsx';
+import { RevokeAccessDialog, revokeAccessTitle } from './revoke-access-dialog.tsx';
 
 type ApiKey = ApiKeysQuery['apiKeys'][number];
 
@@ -130,7 +133,23 @@ const RevokeButton = ({ apiKey }: { apiKey: ApiKey }) => {
     },
   );
   const renderDialog = (close: () => void) => (
-    <ActionDialog action={action} onClose={close}>
+    <ActionDialog
+      action={action}
+      getAlternative={({ warnings }) =>
+        warnings.length === 0
+          ? null
+          : {
+              title: 'Revoke what it created too',
+              text: 'You choose which keys, invitations, install commands and join tokens stay valid.',
+              button: revokeAccessTitle,
+              onChoose: () =>
+                openDialog((closeNext) => (
+                  <RevokeAccessDialog holder={{ id, name, kind: 'API_KEY' }} onClose={closeNext} />
+                )),
+            }
+      }
+      onClose={close}
+    >
       {lastUsedAt && (
         <p>
           It was last used <TimeSpan at={lastUsedAt} /> ago. Create a new key first if a program still needs
@@ -181,6 +200,7 @@ export default () => {
       sortValue: ({ lastUsedAt }) => lastUsedAt ?? '',
       breakpoint: 'm',
     },
+    creatorColumn,
     {
       title: '',
       cell: (key) => (

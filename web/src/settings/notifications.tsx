@@ -1,4 +1,5 @@
 // The settings page for notifications: where Skep sends problems, and which ones are silenced.
+
 import {
   DeleteChannelDocument,
   DeleteSilenceDocument,
@@ -27,6 +28,7 @@ import {
   EditChannelDialog,
   sendTestMessage,
 } from './channel-dialog.tsx';
+import { creatorColumn } from './creator-column.ts';
 import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
 import { useReceiverItems } from './receivers.tsx';
@@ -107,6 +109,7 @@ const Channels = () => {
     },
     { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'w' },
     { title: 'Stacks', cell: ({ stacks }) => stacks?.join(', ') ?? 'All', breakpoint: 'w' },
+    { ...creatorColumn, breakpoint: 'w' },
     { title: '', cell: (channel) => <ChannelMenu channel={channel} />, isNumber: true },
   ];
   return (

@@ -1,4 +1,5 @@
 // The settings page for git repositories: their newest commit, and whether they can be fetched.
+
 import { shortenCommitId } from '../../../shared/git-wording.ts';
 import { wholeCluster } from '../../../shared/grants.ts';
 import { RemoveRepositoryDocument, RepositorySettingsDocument } from '../../generated/documents.ts';
@@ -15,6 +16,7 @@ import { DescriptionList, Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
+import { creatorColumn } from './creator-column.ts';
 import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
 import { type Repository, RepositoryDialog } from './repository-dialog.tsx';
@@ -102,6 +104,7 @@ export default () => {
     { title: 'URL', cell: ({ url }) => url, breakpoint: 'm' },
     { title: 'Commit', cell: formatHead, breakpoint: 'm' },
     { title: 'Fetched', cell: (repository) => <FetchState repository={repository} /> },
+    { ...creatorColumn, breakpoint: 'w' },
     { title: '', cell: (repository) => <RepositoryMenu repository={repository} />, isNumber: true },
   ];
   return (

@@ -1,4 +1,5 @@
 // The settings page for users: the viewer's profile, the accounts and the active sessions.
+
 import { useState } from 'react';
 import {
   AccountsDocument,
@@ -26,12 +27,14 @@ import { ErrorList } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
+import { creatorColumn } from './creator-column.ts';
 import { SettingsLayout } from './frame.tsx';
 import { GrantList, useOwnerError } from './grant.tsx';
 import { findGrantsError, toGrantDrafts, toGrantInputs } from './grant-draft.ts';
 import { GrantFields, useNewGrants } from './grant-fields.tsx';
 import { InviteDialog } from './invite-dialog.tsx';
 import { PasswordDialog } from './password.tsx';
+import { RevokeAccessDialog, revokeAccessTitle } from './revoke-access-dialog.tsx';
 import { ViewerProfile } from './viewer-profile.tsx';
 
 type Account = AccountsQuery['accounts'][number];
@@ -161,6 +164,15 @@ const AccountMenu = ({ account }: { account: Account }) => {
           onChoose: () => openDialog((close) => <ActionDialog action={toggleBlockAction} onClose={close} />),
         },
         {
+          title: revokeAccessTitle,
+          isRisky: true,
+          disabledReason: ownError,
+          onChoose: () =>
+            openDialog((close) => (
+              <RevokeAccessDialog holder={{ id, name, kind: 'PERSON' }} onClose={close} />
+            )),
+        },
+        {
           title: 'Delete',
           isRisky: true,
           disabledReason: ownerError,
@@ -198,6 +210,7 @@ const Accounts = () => {
       cell: ({ hasSecondFactor }) => (hasSecondFactor ? 'TOTP' : 'None'),
       breakpoint: 'm',
     },
+    creatorColumn,
     { title: '', cell: (account) => <AccountMenu account={account} />, isNumber: true },
   ];
   return (
@@ -248,6 +261,25 @@ const SignOutButton = ({ session }: { session: Session }) => {
   );
 };
 
+/** A user from OpenID has no account, so only this list has them. */
+const RevokeAccessButton = ({ session }: { session: Session }) => {
+  const openDialog = useDialog();
+  const ownerError = useOwnerError(session);
+  const viewerId = useViewer().id;
+  const { actor } = session;
+  if (actor?.kind !== 'PERSON' || actor.id === viewerId) return null;
+  const holder = { ...actor, kind: actor.kind };
+  return (
+    <Button
+      label={`${revokeAccessTitle} of ${actor.name}`}
+      disabledReason={ownerError}
+      onClick={() => openDialog((close) => <RevokeAccessDialog holder={holder} onClose={close} />)}
+    >
+      {revokeAccessTitle}
+    </Button>
+  );
+};
+
 const Sessions = () => {
   const { data, errors, reload } = useLiveQuery(
     SessionsDocument,
@@ -269,7 +301,15 @@ const Sessions = () => {
     { title: 'From', cell: ({ sourceAddress }) => sourceAddress ?? 'not known' },
     { title: 'Since', cell: ({ createdAt }) => <Timestamp at={createdAt} />, breakpoint: 'm' },
     { title: 'Ends', cell: ({ expiresAt }) => <Timestamp at={expiresAt} />, breakpoint: 'm' },
-    { title: '', cell: (session) => <SignOutButton session={session} />, isNumber: true },
+    {
+      title: '',
+      cell: (session) => (
+        <>
+          <RevokeAccessButton session={session} /> <SignOutButton session={session} />
+        </>
+      ),
+      isNumber: true,
+    },
   ];
   return (
     <Section title="Signed in now" text={data?.sessions.length}>

@@ -1,4 +1,5 @@
 // The settings page for webhooks: where Skep sends alarms and changes, and whether they are delivered.
+
 import { useState } from 'react';
 import {
   type AlarmKind,
@@ -28,6 +29,7 @@ import { Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { creatorColumn } from './creator-column.ts';
 import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
 import { SigningSecret, useReceiverItems } from './receivers.tsx';
@@ -277,6 +279,7 @@ export default () => {
       breakpoint: 'w',
     },
     { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'w' },
+    { ...creatorColumn, breakpoint: 'w' },
     {
       title: 'Last message',
       cell: ({ deliveries }) => {

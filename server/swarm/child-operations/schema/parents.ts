@@ -32,7 +32,7 @@ export const findParent = async (
 };
 
 const description =
-  'The fleet document, undo, rebuild, replacement or decommission of which this is a step. Null if there is none, if it was deleted, or if you may not see it.';
+  'The fleet document, undo, rebuild, replacement, decommission or revocation of access of which this is a step. Null if there is none, if it was deleted, or if you may not see it.';
 
 builder.objectField(AuditRecordRef, 'parentOperationId', (t) =>
   t.id({
@@ -53,7 +53,7 @@ builder.objectFields(OperationRef, (t) => ({
     type: [OperationRef],
     ...withPermission(
       'operation:read',
-      'The operations that a fleet document, undo, rebuild, replacement or decommission started, in order. Empty for other operations.',
+      'The operations that a fleet document, undo, rebuild, replacement, decommission or revocation of access started, in order. Empty for other operations.',
     ),
     resolve: async ({ id }, _, context) =>
       (await context.operations.listChildren(id)).filter((child) => isOperationVisible(context, child)),

@@ -89,6 +89,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     host: inCluster(({ host }) => ({ id: host })),
     webhook: inCluster(({ webhook }) => ({ id: webhook })),
     notificationChannel: inCluster(({ channel }) => ({ id: channel })),
+    remainingAccess: inCluster(({ key }) => ({ holder: key })),
     whatIf: inCluster(({ cluster, node }) => ({ cluster, nodes: [node] })),
     adoptionReport: wholeCluster,
     singleFailures: wholeCluster,

@@ -96,12 +96,15 @@ export const addRepositoryMutation = defineMutation(
 
 export const addRepositoryAction = (deps: RepositoryDeps) => {
   const { repositories } = deps;
-  const createRepository = (plan: SavePlan & { clusterId: string; name: string; url: string }) => {
+  const createRepository = (
+    plan: SavePlan & { clusterId: string; name: string; url: string },
+    { actor }: Operation,
+  ) => {
     const { id, clusterId, name, url } = plan;
     const empty = { branch: null, username: null, caCertificate: null, hostKeys: [], secrets: null };
     const defaults = { intervalSeconds: defaultIntervalSeconds, status: initialStatus };
     return applyUpdate(
-      { id, clusterId, name, url, createdAt: deps.clock.now(), ...empty, ...defaults },
+      { id, clusterId, name, url, createdAt: deps.clock.now(), createdById: actor.id, ...empty, ...defaults },
       unsealUpdate(deps, plan),
     );
   };
@@ -124,7 +127,7 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
         locks: [`repository-name:${clusterId}:${name.toLowerCase()}`, getRepositoryLock(id)],
       };
     },
-    validate: async (plan) => {
+    validate: async (plan, operation) => {
       if (
         repositories.list(plan.clusterId).some(({ name }) => name.toLowerCase() === plan.name.toLowerCase())
       )
@@ -134,7 +137,7 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
           'TOO_MANY',
           `there are already ${maxRepositories} repositories, which is the limit`,
         );
-      await createRepository(plan);
+      await createRepository(plan, operation);
       return undefined;
     },
     execute: (run, plan) =>
@@ -144,7 +147,7 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
         const { skipCheck } = unsealUpdate(deps, plan);
         return saveRepository(repositories, run, {
           before: null,
-          after: await createRepository(plan),
+          after: await createRepository(plan, run.operation),
           skipCheck,
         });
       }),

@@ -14,6 +14,7 @@ export type Repository = {
   /** A branch, or a full ref such as `refs/tags/v1`. Null follows the default branch. */
   branch: string | null;
   intervalSeconds: number;
+  createdById: string | null;
   /** Sorted. */
   variableNames: readonly string[];
   /** The commit of the last successful fetch. It is null after a change of URL or branch. */

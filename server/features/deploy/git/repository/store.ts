@@ -29,11 +29,23 @@ export type StoredRepository = Omit<Row, 'hostKeysJson' | 'secretsSealed' | 'sta
 export type RepositoryStore = Awaited<ReturnType<typeof createRepositoryStore>>;
 
 export const toRepository = (stored: StoredRepository): Repository => {
-  const { id, clusterId, name, url, branch, intervalSeconds, secrets, status } = stored;
+  const { id, clusterId, name, url, branch, intervalSeconds, createdById, secrets, status } = stored;
   const variableNames = Object.keys(secrets?.variables ?? {}).sort();
   const { head, fetchedAt } = status;
   const fetchError = status.failure?.kind ?? null;
-  return { id, clusterId, name, url, branch, intervalSeconds, variableNames, head, fetchedAt, fetchError };
+  return {
+    id,
+    clusterId,
+    name,
+    url,
+    branch,
+    intervalSeconds,
+    createdById,
+    variableNames,
+    head,
+    fetchedAt,
+    fetchError,
+  };
 };
 
 export const toConnection = ({

@@ -1,4 +1,5 @@
 // The GraphQL type of a git repository, and its queries.
+import { createdByFieldOptions } from '../../../../access/schema/created-by.ts';
 import { builder, toEnumValues, withPermission } from '../../../../graphql/builder.ts';
 import { listQueriedClusters } from '../../../../swarm/clusters/query-scope.ts';
 import { clusterField } from '../../../../swarm/clusters/schema/cluster.ts';
@@ -41,6 +42,7 @@ export const RepositoryRef = builder.objectRef<Repository>('Repository').impleme
     name: t.exposeString('name'),
     cluster: t.field(clusterField),
     url: t.exposeString('url'),
+    createdBy: t.field(createdByFieldOptions),
     branch: t.exposeString('branch', {
       nullable: true,
       description: 'A branch, or a full ref such as `refs/tags/v1`. Null: the default branch.',

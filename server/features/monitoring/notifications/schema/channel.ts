@@ -1,5 +1,7 @@
 // The GraphQL type and queries for notification channels.
+
 import { isWithinScope } from '../../../../access/grants.ts';
+import { createdByFieldOptions } from '../../../../access/schema/created-by.ts';
 import { builder, withPermission } from '../../../../graphql/builder.ts';
 import type { Context } from '../../../../graphql/context.ts';
 import { SeverityEnum } from '../../problems/schema/problem.ts';
@@ -45,6 +47,7 @@ export const ChannelRef = builder.objectRef<Channel>('NotificationChannel').impl
     to: t.stringList({ description: 'The recipients of e-mail.', resolve: ({ channel }) => channel.to }),
     username: t.string({ nullable: true, resolve: ({ channel }) => channel.credentials.username }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
+    createdBy: t.field(createdByFieldOptions),
     disabledReason: t.field({
       type: WebhookDisabledReasonEnum,
       nullable: true,

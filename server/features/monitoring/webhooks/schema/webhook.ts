@@ -1,4 +1,5 @@
 // The GraphQL type for a webhook, with its deliveries.
+import { createdByFieldOptions } from '../../../../access/schema/created-by.ts';
 import type { FieldArgBuilder } from '../../../../graphql/builder.ts';
 import { builder, keysetArgs } from '../../../../graphql/builder.ts';
 import type { Context } from '../../../../graphql/context.ts';
@@ -66,6 +67,7 @@ WebhookRef.implement({
         secrets.flatMap(({ until }) => (until !== null && until > clock.now() ? [until] : [])),
     }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
+    createdBy: t.field(createdByFieldOptions),
     disabledAt: t.field({
       type: 'DateTime',
       nullable: true,

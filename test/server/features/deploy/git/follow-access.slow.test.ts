@@ -7,6 +7,7 @@ import {
   startFollowFixture,
   toStackFile,
 } from '../../../../support/git/follow-fixture.ts';
+import { createPerform } from '../../../../support/perform.ts';
 import { writingCommand } from '../../../../support/services.ts';
 import { service } from '../../../../support/stack-system.ts';
 import { until } from '../../../../support/until.ts';
@@ -43,6 +44,27 @@ describe('the rights of a followed stack', () => {
     ).key;
   });
   afterAll(() => fixture?.stop());
+
+  it('are named when the key that added the repository and followed the stack is revoked', async () => {
+    const { id, key } = await fixture.createKey('leaver', {
+      role: 'ADMIN',
+      permissions: ['repository:write'],
+    });
+    const origin = await fixture.addRepository('source', { 'left.yml': plain });
+    const asLeaver = createPerform(fixture.system.server.url, key);
+    expect((await asLeaver('addRepository', { name: 'left', url: origin.url })).failure).toBeNull();
+    const stacks = [{ stack: 'left', paths: ['left.yml'], resolveImage: 'NEVER' }];
+    expect((await asLeaver('followStack', { repository: 'left', stacks })).failure).toBeNull();
+    expect((await fixture.perform('revokeApiKey', { id })).warnings).toMatchObject([
+      {
+        message: expect.stringMatching(
+          /left is a repository that leaver added; left is a stack that leaver made/,
+        ),
+      },
+    ]);
+    const { repositories } = await fixture.system.graphql('{ repositories { name createdBy { name } } }');
+    expect(repositories).toContainEqual({ name: 'left', createdBy: { name: 'leaver' } });
+  });
 
   it('outlast its creator, and are limited to its stack', async () => {
     const creator = await fixture.createKey('creator', { role: 'ADMIN', permissions: ['repository:write'] });

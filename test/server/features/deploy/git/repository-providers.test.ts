@@ -22,6 +22,7 @@ it('keeps an Ed25519 key for Azure DevOps until it is rotated, and then creates 
   const stored: StoredRepository = {
     ...{ id: '1', clusterId: '1', name: 'infra', url: 'git@ssh.dev.azure.com:v3/team/project/infra' },
     ...{ branch: null, username: null, caCertificate: null, intervalSeconds: 60, createdAt: since },
+    createdById: null,
     hostKeys: [deployKey.publicKey],
     secrets: { password: null, deployKey, webhookSecret: 'secret', variables: {} },
     status: { ...initialStatus, failure: { kind: 'ACCESS_DENIED', message: 'refused', since } },

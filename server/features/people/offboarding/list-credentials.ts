@@ -1,0 +1,104 @@
+// Lists the keys, invitations, accounts and install commands that a user or key leaves behind.
+import { wholeCluster } from '../../../../shared/grants.ts';
+import { canAdminister } from '../../../access/delegation.ts';
+import { type Grants, includesOwner, listGrantedClusters } from '../../../access/grants.ts';
+import type { Actor } from '../../../audit/actor.ts';
+import { nextStep } from '../../../platform/next-step.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import type { AccessItem, AccessSearch, OffboardingDeps } from './item.ts';
+import { readLastActions } from './recorded-actions.ts';
+
+const describeRights = (
+  { principals }: OffboardingDeps,
+  caller: Actor,
+  grants: Grants,
+): Pick<AccessItem, 'clusters' | 'isVisible' | 'obstacle'> => ({
+  clusters: listGrantedClusters(grants),
+  isVisible: canAdminister(principals, caller, grants),
+  obstacle: includesOwner(grants) && !principals.isOwner(caller) ? 'only an owner can revoke it' : undefined,
+});
+
+export const listKeys = (deps: OffboardingDeps, { caller, creators }: AccessSearch): AccessItem[] =>
+  deps.apiKeys.list().flatMap(({ id, name, grants, createdById, lastUsedAt }) => {
+    const creator = creators.get(createdById ?? '');
+    if (!creator || !deps.apiKeys.isValid(id)) return [];
+    const detail = `is an API key that ${creator.name} created`;
+    const item = { kind: 'API_KEY', id, name, lastUsedAt, ...describeRights(deps, caller, grants) } as const;
+    if (id === caller.id)
+      return {
+        ...item,
+        detail: `${detail}, and you are using it`,
+        nextStep: nextStep('Create another key for yourself, then revoke this one', skep.revokeKey(id)),
+      };
+    return {
+      ...item,
+      detail,
+      nextStep: nextStep('Revoke it', skep.revokeKey(id)),
+      revocation: { mutation: 'revokeApiKey', input: { id } },
+    };
+  });
+
+/** An invitation whose issuer is disabled counts too, because it works again once the issuer is enabled. */
+export const listInvitations = (deps: OffboardingDeps, { caller, creators }: AccessSearch): AccessItem[] =>
+  deps.accounts.list().flatMap(({ id, name, grants, invitationExpiresAt }) => {
+    const issuer: Actor | null = JSON.parse(deps.accounts.findRow(id)?.invitationIssuerJson ?? 'null');
+    if (!issuer || !creators.has(issuer.id) || !invitationExpiresAt) return [];
+    if (invitationExpiresAt <= deps.clock.now()) return [];
+    return {
+      kind: 'INVITATION',
+      id: `invitation:${id}`,
+      name,
+      detail: `has an invitation from ${issuer.name}`,
+      ...describeRights(deps, caller, grants),
+      nextStep: nextStep('Replace it', skep.inviteAccount(name)),
+      // Every update of an account voids its invitation.
+      revocation: { mutation: 'updateAccount', input: { account: id } },
+    };
+  });
+
+/** The search ends at an account, because what a colleague has created is their own. */
+export const listAccounts = async (
+  deps: OffboardingDeps,
+  { caller, creators }: AccessSearch,
+): Promise<AccessItem[]> => {
+  const passwordChanges = await readLastActions(deps.db, ['createAccount', 'setPassword'], creators);
+  return deps.accounts.list().flatMap((account) => {
+    const { id, name, grants, createdById, passwordSetAt } = account;
+    if (account.disabledAt || !account.hasPassword || creators.has(id)) return [];
+    const item = { kind: 'ACCOUNT', id, name, ...describeRights(deps, caller, grants) } as const;
+    const change = passwordChanges.get(id);
+    if (change && change.at >= passwordSetAt)
+      return {
+        ...item,
+        detail: `is an account whose password ${creators.get(change.actorId)?.name} set`,
+        nextStep: nextStep('Set a new password', skep.setPassword(name)),
+      };
+    const creator = creators.get(createdById ?? '');
+    if (!creator || id === caller.id) return [];
+    return {
+      ...item,
+      detail: `is an account that ${creator.name} created`,
+      nextStep: nextStep('If you do not know who uses it, disable it', skep.disableAccount(name)),
+    };
+  });
+};
+
+export const listEnrolments = async (
+  { enrolments, principals }: OffboardingDeps,
+  { caller, creators }: AccessSearch,
+): Promise<AccessItem[]> => {
+  const items: AccessItem[] = [];
+  for (const { id: createdById, name: creatorName } of creators.values())
+    for (const { id, hostName } of await enrolments.list({ onlyOpen: true, createdById }))
+      items.push({
+        kind: 'ENROLMENT',
+        id,
+        name: hostName ?? id,
+        detail: `is an install command that ${creatorName} created`,
+        clusters: null,
+        isVisible: principals.authorize(caller, 'host:enrol', wholeCluster(null)),
+        nextStep: nextStep('Revoke it', skep.revokeEnrolment(id)),
+        revocation: { mutation: 'revokeEnrolment', input: { id } },
+      });
+  return items;
+};

@@ -1,0 +1,35 @@
+// Lists what a user or key leaves behind when their own access ends.
+import type { Actor } from '../../../audit/actor.ts';
+import type { Holder } from './holder.ts';
+import type { AccessItem, OffboardingDeps } from './item.ts';
+import { listAccounts, listEnrolments, listInvitations, listKeys } from './list-credentials.ts';
+import { listClusterSettings, listReceivers } from './list-integrations.ts';
+import { listSecrets } from './list-secrets.ts';
+
+/** Keys that have ended count too, because what they created outlives them. */
+const collectCreators = ({ apiKeys }: OffboardingDeps, holder: Holder): Map<string, Holder> => {
+  const creators = new Map([[holder.id, holder]]);
+  const keys = apiKeys.list();
+  // The iterator of a map also visits the entries that are added meanwhile.
+  for (const id of creators.keys())
+    for (const key of keys) if (key.createdById === id) creators.set(key.id, key);
+  return creators;
+};
+
+/** The result includes items that the caller may not see. Those that can create others come first. */
+export const listRemainingAccess = async (
+  deps: OffboardingDeps,
+  holder: Holder,
+  caller: Actor,
+): Promise<AccessItem[]> => {
+  const search = { caller, creators: collectCreators(deps, holder) };
+  return [
+    ...listKeys(deps, search),
+    ...listInvitations(deps, search),
+    ...(await listEnrolments(deps, search)),
+    ...(await listSecrets(deps, search)),
+    ...(await listAccounts(deps, search)),
+    ...listReceivers(deps, search),
+    ...listClusterSettings(deps, search),
+  ];
+};
