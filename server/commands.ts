@@ -1,14 +1,16 @@
 // The subcommands of `skep-server`: their options, help, output and exit codes.
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
 import { getErrorMessage } from '../shared/error-message.ts';
-import { quoteForShell, sh } from '../shared/shell-quote.ts';
+import { sh } from '../shared/shell-quote.ts';
 import { sendLocalRequest } from './api/local-requests.ts';
 import { BackupError } from './features/admin/backup/backup-error.ts';
 import { createBackup } from './features/admin/backup/create-backup.ts';
+import { formatNextSteps, formatRevocations } from './features/admin/backup/format-next-steps.ts';
 import type { BackupReport } from './features/admin/backup/history.ts';
 import type { Manifest } from './features/admin/backup/manifest.ts';
 import { moveToPostgres, moveToSqlite } from './features/admin/backup/move.ts';
@@ -120,7 +122,7 @@ const restore = async (
   migrations: string,
 ): Promise<void> => {
   const data = resolve(to);
-  const { manifest, previousContentDir, maySuspendEnrolments } = await restoreBackup({
+  const { manifest, previousContentDir, maySuspendEnrolments, pendingRevocations } = await restoreBackup({
     from,
     data,
     force,
@@ -129,7 +131,7 @@ const restore = async (
   });
   if (manifest === null)
     return print(
-      `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.\nIf install commands are suspended once the server runs, check them with skep enrolment ls, then run: skep enrolment confirm --all`,
+      `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.\n${formatRevocations(data, pendingRevocations).join('\n')}\nIf install commands are suspended once the server runs, check them with skep enrolment ls, then run: skep enrolment confirm --all`,
     );
   print(`${data} is restored:\n${formatManifest(manifest)}`);
   warnAboutAuditLog(manifest);
@@ -137,7 +139,7 @@ const restore = async (
   if (previousContentDir !== null) print(`The previous files are in ${previousContentDir}.`);
   if (process.getuid?.() === 0 && statSync(data).uid === 0)
     print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
-  print(formatNextSteps(data, manifest, maySuspendEnrolments));
+  print(formatNextSteps(data, pendingRevocations, maySuspendEnrolments));
 };
 
 const move = async (
@@ -211,20 +213,6 @@ const resetPassword = async (
   await sendLocalRequest(folder, 'remove-second-factor', { account });
   printToStderr(`${account} now signs in without a second factor.`);
 };
-
-const confirmEnrolmentsStep = `
-  5. Install commands that may have been revoked after the backup add no hosts until you confirm them.
-     List them with skep enrolment ls, revoke any that must stay revoked, then run: skep enrolment confirm --all`;
-
-const formatNextSteps = (data: string, { madeAt }: Manifest, maySuspendEnrolments: boolean): string => `
-Next:
-  1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${quoteForShell(data)} skep-server
-     Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
-     Stacks that follow git wait for a confirmation if their files changed after the backup: see skep problems.
-  2. Check the audit records restored and commandsOfLostTime, and run: skep audit verify
-  3. API keys and hosts that were revoked after ${madeAt} are valid again: check them.
-  4. If hosts stay offline and the audit log has a record otherServer, start the server once with SKEP_TAKE_OVER set to
-     the generation in that record.${maySuspendEnrolments ? confirmEnrolmentsStep : ''}`;
 
 const exitCodes = { invalidBackup: 1, failed: 2, usage: 64 } as const;
 const failureHelp = 'it failed; the message says why and what to do';

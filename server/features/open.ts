@@ -4,6 +4,7 @@
 import type { Operations } from '../operations/operations.ts';
 import { startCleanUp } from '../swarm/drain/clean-up.ts';
 import type { Swarm } from '../swarm/open.ts';
+import { repeatRevocations } from './admin/backup/pending-revocations.ts';
 import type { AdminDeps } from './admin/open.ts';
 import { openAdmin } from './admin/open.ts';
 import type { DeployDeps } from './deploy/open.ts';
@@ -62,6 +63,7 @@ export const openFeatures = async ({ swarm, ...base }: Deps) => {
     getLineTrust,
     /** Starts the background work. */
     watch: async (operations: Operations): Promise<Stop> => {
+      await repeatRevocations(deps.config.dataDir, operations, deps.log);
       swarm.dataTracker.start();
       swarm.networkWatcher.start();
       // Monitoring starts last, because it reads the state of the other groups.

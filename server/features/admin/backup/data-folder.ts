@@ -11,6 +11,8 @@ export const gitCacheFolderName = 'git-cache';
 export const revokedLinesFileName = 'revoked-lines';
 /** Lists the enrolments that a restore need not suspend, until the server starts. */
 export const confirmedEnrolmentsFileName = 'confirmed-enrolments';
+/** Lists what was revoked after the backup, until the server starts. */
+export const pendingRevocationsFileName = 'pending-revocations.json';
 export const manifestFileName = 'manifest.json';
 
 /** Matches the keys and certificates of any subsystem. If one is lost, so is the data that it protects. */
@@ -22,7 +24,7 @@ export const isBackupPath = (path: string): boolean =>
 
 /**
  * Files that are deliberately not backed up: the live database files, which the copy replaces;
- * `generation.json`, which the server uses to detect an older database; the lists of revoked and confirmed install
+ * `generation.json`, which the server uses to detect an older database; the lists of revocations and confirmed install
  * commands, which must outlast a restore; copies from before a migration, a restore or a rotation; the cache of git repositories; and the socket.
  */
 const isExcluded = (name: string): boolean =>
@@ -31,6 +33,7 @@ const isExcluded = (name: string): boolean =>
   name === 'generation.json' ||
   name === revokedLinesFileName ||
   name === confirmedEnrolmentsFileName ||
+  name === pendingRevocationsFileName ||
   name === 'lost+found' ||
   name === gitCacheFolderName ||
   /\.(new|part|sock)$/.test(name) ||

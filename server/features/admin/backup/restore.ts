@@ -32,6 +32,8 @@ import {
   restoreStagingFolder,
 } from './data-folder.ts';
 import type { Manifest } from './manifest.ts';
+import { type PendingRevocations, readPendingRevocations } from './pending-revocations.ts';
+import { carryOverAccess } from './replaced-access.ts';
 import { carryOverEnrolments } from './replaced-enrolments.ts';
 import { type ReadOptions, unpackAndVerify } from './verify.ts';
 
@@ -123,14 +125,19 @@ export type RestoreResult = {
   previousContentDir: string | null;
   /** Whether the server may suspend enrolments, because it is unknown if they were revoked after the backup. */
   maySuspendEnrolments: boolean;
+  /** Null if an earlier version began the interrupted restore. */
+  pendingRevocations: PendingRevocations | null;
 };
 
 const restoreInto = async (
   data: string,
   { from, force, ...options }: ReadOptions & { from: string; force: boolean },
 ): Promise<RestoreResult> => {
-  if (isHalfRestored(data))
-    return { manifest: null, previousContentDir: await finishRestore(data), maySuspendEnrolments: true };
+  if (isHalfRestored(data)) {
+    const previousContentDir = await finishRestore(data);
+    const pendingRevocations = readPendingRevocations(data);
+    return { manifest: null, previousContentDir, maySuspendEnrolments: true, pendingRevocations };
+  }
   if (listContent(data).length > 0 && !force)
     throw cannotProceed(
       `${data} is not empty; use another folder, or --force to move its content aside (nothing is deleted)`,
@@ -149,12 +156,18 @@ const restoreInto = async (
       why: `restored from the backup of ${manifest.madeAt}`,
     });
     const maySuspendEnrolments = carryOverEnrolments(data, folder, manifest);
+    const pendingRevocations = carryOverAccess(data, folder, manifest);
     makePrivate(data, folder);
     await failpoint('restore.unpacked');
     renameSync(folder, join(data, restoreReadyFolder));
     syncPath(data);
     await failpoint('restore.whole');
-    return { manifest, previousContentDir: await finishRestore(data), maySuspendEnrolments };
+    return {
+      manifest,
+      previousContentDir: await finishRestore(data),
+      maySuspendEnrolments,
+      pendingRevocations,
+    };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
