@@ -35,12 +35,13 @@ const resolveMaintenanceId = async (
       filter: { action, cluster, ...filter },
       first,
     });
-    return operations.edges.map(({ node }) => node.id);
+    // A refused request was no maintenance.
+    return operations.edges.flatMap(({ node }) => (node.state === 'REFUSED' ? [] : node.id));
   };
   const [only, second] = await fetchNewestIds({ open: true }, 2);
   if (second !== undefined)
     throw usageError('Several maintenances are running.', `Choose one: skep op ls --open --action ${action}`);
-  const [last] = only === undefined && includeEnded ? await fetchNewestIds({}, 1) : [only];
+  const [last] = only === undefined && includeEnded ? await fetchNewestIds({}, 10) : [only];
   if (last === undefined)
     throw notFoundError(
       includeEnded ? 'There was no rolling maintenance.' : 'No rolling maintenance is running.',

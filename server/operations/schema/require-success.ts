@@ -12,7 +12,7 @@ import { type NextStep, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Operation } from '../operation.ts';
 
-const describeState = ({ id, state, failure, idempotencyKey }: Operation): FailureInfo => {
+const describeState = ({ id, state, failure, idempotencyKey, steps }: Operation): FailureInfo => {
   if (!isOpen(state))
     return failure ?? toFailureInfo(new Failure('CANCELLED', `operation ${id} was cancelled`));
   const hint =
@@ -20,7 +20,9 @@ const describeState = ({ id, state, failure, idempotencyKey }: Operation): Failu
       ? 'query the operation until it ends; with an idempotencyKey, the same request would wait again'
       : 'send the same request again to keep waiting';
   const step = viewStep('Wait for it', skep.waitForOperation(id));
-  return toFailureInfo(new Failure('STILL_RUNNING', `operation ${id} is still ${state}`, remedy(hint, step)));
+  const reason = steps.findLast(({ waitReason }) => waitReason)?.waitReason;
+  const message = `operation ${id} is still ${state}${reason ? `: ${reason}` : ''}`;
+  return toFailureInfo(new Failure('STILL_RUNNING', message, remedy(hint, step)));
 };
 
 /**

@@ -106,8 +106,15 @@ describe.skipIf(engines.kind !== 'real')(
         '--proceed',
         'reboot',
       ];
-      const client = spawn(swarm.workstation.program, ['skep', ...args], { stdio: 'ignore' });
-      const first = await command.next(turnTimeoutMs);
+      // The new managers are paused, so the proxy waits for its node.
+      const override = ['--override', 'workload-incomplete', '--reason', 'patch'];
+      const client = spawn(swarm.workstation.program, ['skep', ...args, ...override], {
+        stdio: ['ignore', 'ignore', 'inherit'],
+      });
+      const first = await Promise.race([
+        command.next(turnTimeoutMs),
+        once(client, 'exit').then(() => expect.fail('the client has ended')),
+      ]);
       first.exit(0);
       await until(
         async () => (await run('skep maintenance show')).out.includes('after its reboot'),

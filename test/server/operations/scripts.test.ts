@@ -237,6 +237,22 @@ describe(`scripts, on ${enginesLabel}`, () => {
     release?.();
   });
 
+  it('refuses the maintenance of a paused node for which a service would wait', async () => {
+    await lab.perform('updateCluster', { protection: 'FULL' });
+    const roll = () => lab.perform('rollMaintenance', { nodes: [lab.ids[1]], graceful: true, dryRun: true });
+    await lab.create('web', [1]);
+    await lab.setAvailability(1, 'pause');
+    expect(await roll()).toMatchObject({ state: 'SUCCEEDED' });
+    await lab.setAvailability(1, 'active');
+    await lab.create('store', [1], { placement: { Constraints: [`node.id==${lab.ids[1]}`] } });
+    expect(await roll()).toMatchObject({ state: 'SUCCEEDED' });
+    await lab.setAvailability(1, 'pause');
+    expect((await roll()).failure).toMatchObject({
+      code: 'PROTECTED_SERVICE',
+      message: expect.stringMatching(/^tasks of store would stay down.*--availability active/),
+    });
+  });
+
   it('calls a stop retryable only if another node is away for now', async () => {
     await lab.perform('updateCluster', { protection: 'FULL' });
     await lab.create('app', [1], { placement: { Constraints: ['node.role==worker'] } });

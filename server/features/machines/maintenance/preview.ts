@@ -8,6 +8,7 @@ import { validateDrain } from '../../../swarm/drain/validate-drain.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
 import { previewOutageAffinities } from './outage-affinities.ts';
+import { checkPausedNodes } from './paused-nodes.ts';
 import { causesOutage } from './rules.ts';
 import { validateRestartPolicies } from './stopped-services.ts';
 
@@ -20,13 +21,17 @@ export const previewMaintenance = async (
   const isSingleNode = nodes.length === 1;
   const { effect, moves, ...drain } = await validateDrain(deps, request, graceful && !isSingleNode);
   const policies = await validateRestartPolicies(deps, request, moves);
-  const guards = [...drain.guards, ...policies.guards];
+  const paused = await checkPausedNodes(deps, request, graceful && !isSingleNode);
+  const guards = [...paused.guards, ...drain.guards, ...policies.guards];
   if (isSingleNode) {
     // No task moves, but the restart replaces every container.
     const warnings = effect.warnings.filter(({ code }) =>
       ['ANONYMOUS_DATA', 'PREVIEW_INCOMPLETE'].includes(code),
     );
-    return { effect: { analysis: null, warnings: [...warnings, ...policies.warnings] }, guards };
+    return {
+      effect: { analysis: null, warnings: [...paused.warnings, ...warnings, ...policies.warnings] },
+      guards,
+    };
   }
   const undrained = batches.flat().filter((node) => skipsDrain(deps, clusterId, nodes, node));
   const warnings = undrained.map(
@@ -42,5 +47,11 @@ export const previewMaintenance = async (
   warnings.push(
     ...(await previewOutageAffinities(deps, { clusterId, actor: request.actor, graceful, managerIds })),
   );
-  return { effect: { ...effect, warnings: [...warnings, ...effect.warnings, ...policies.warnings] }, guards };
+  return {
+    effect: {
+      ...effect,
+      warnings: [...paused.warnings, ...warnings, ...effect.warnings, ...policies.warnings],
+    },
+    guards,
+  };
 };

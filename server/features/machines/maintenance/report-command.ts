@@ -123,7 +123,11 @@ const tryStart = async (deps: MaintenanceDeps, run: Run, request: ProceedPlan): 
     waiting.find(({ nodeId, work }) => (namedId ? nodeId === namedId : work.command?.state === 'PENDING'));
   if (!node && namedId) throw new Failure('NOT_WAITING', 'the node no longer waits for a command');
   if (!node && failed) throw createCommandFailure(maintenance, failed);
-  if (!node) return isFinal(operation.state) ? null : 'waiting for the next node';
+  if (!node && isFinal(operation.state)) return null;
+  if (!node) {
+    const turn = operation.steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING');
+    return turn?.detail ?? 'waiting for the next node';
+  }
   const reason = await explainNotReady(deps, plan, node);
   if (reason !== null || node.work.wentOn || run.cancel.aborted || operation.state !== 'RUNNING')
     return reason ?? 'waiting for the next node';
@@ -152,7 +156,8 @@ const checkNodeFinished = async (
   if (target?.state !== 'RUNNING') throw passOn(target?.failure ?? operation.failure);
   const failed = listNodesWithCommand(operation, plan, 'FAILED').find((node) => node.target === target);
   if (failed) throw createCommandFailure(maintenance, failed);
-  return `waiting until ${target.name} has finished`;
+  const step = operation.steps.findLast((other) => other.target === target.id && other.state === 'RUNNING');
+  return step?.detail ?? `waiting until ${target.name} has finished`;
 };
 
 const recordEnd = async (

@@ -25,6 +25,11 @@ export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): Nex
   const { proceed, works } = plan;
   const work = works[id];
   if (work?.phase !== 'GO_AHEAD' || work.wentOn) return null;
+  if (work.command?.state === 'FAILED')
+    return viewStep(
+      `The command for ${hostname} has failed, so the maintenance waits for you`,
+      skep.showMaintenance(),
+    );
   if (work.command && work.command.state !== 'SUCCEEDED')
     return viewStep(`See the state of the command for ${hostname}`, skep.showMaintenance());
   if (proceed === 'GO_AHEAD')
