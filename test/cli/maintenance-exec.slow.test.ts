@@ -189,6 +189,27 @@ describe(`a maintenance with commands, on ${enginesLabel}`, () => {
     expect((await lab.finish(id)).state).toBe('SUCCEEDED');
   });
 
+  it('repeats no command while the node has tasks again', async () => {
+    const failed = await skep(`maintenance roll ${names[3]} --exec false --proceed none`);
+    expect(failed.code).toBe(1);
+    await lab.setAvailability(3, 'active');
+    await lab.create('web', [3]);
+    const command = createPatchCommand();
+    const { result } = await lab.system.whileHolding('taskShutdown', async () => {
+      await lab.setAvailability(3, 'drain');
+      const result = skep(`maintenance exec ${command.path}`);
+      const start = await until(
+        async () => (await listOpen()).find(({ action }) => action === 'proceedMaintenance'),
+        'the client asks for the node',
+        60_000,
+      );
+      await lab.waitForStep(start.id, 'await node', 'drained and empty again');
+      return { result };
+    });
+    (await command.next()).exit(0);
+    expect((await result).code).toBe(0);
+  });
+
   it('without a command, waits for the reboot, and warns a second maintenance', async () => {
     const input = { nodes: lab.ids.slice(3), proceed: 'REBOOT' };
     const id = await lab.start('rollMaintenance', input);

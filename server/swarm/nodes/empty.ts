@@ -54,6 +54,9 @@ const formatTasks = async (
   return `${named.join(', ')}${tasks.length > named.length ? ` and ${tasks.length - named.length} more` : ''}`;
 };
 
+/** Swarm moves a delayed task only when its delay is over, which can take days. It runs nothing until then. */
+export const occupiesNode = (task: Task): boolean => hasNotEnded(task) && !isDelayed(task);
+
 type DrainSnapshot = { node: NodeObservation; left: Task[]; began: Date };
 
 /**
@@ -80,9 +83,7 @@ export const awaitEmpty = (
         const state = await deps.read.fresh(clusterId);
         const node = requireNode(state, nodeId);
         const tasks = await deps.workload.ofNode(clusterId, nodeId);
-        // Swarm moves a delayed task only when its delay is over, which can take days. It runs nothing until then.
-        const left = tasks.filter((task) => hasNotEnded(task) && !isDelayed(task));
-        return { node, left, began: state.began };
+        return { node, left: tasks.filter(occupiesNode), began: state.began };
       } catch (error) {
         if (!(error instanceof Failure) || error.code === 'NODE_NOT_FOUND') throw error;
         polled.readError = error;

@@ -90,6 +90,8 @@ const describeWait = (
   }
   const command = describeCommand(node);
   if (command !== null) return `${name} ${state}, and ${command}`;
+  if (proceed === 'REBOOT' && clusters.find(clusterId)?.nodes.get(nodeId)?.status.state === 'DOWN')
+    return `${name} is down, and continues when it has booted`;
   if (proceed === 'REBOOT')
     return `${name} ${state} and continues after its reboot; if it needs none, run: skep maintenance proceed ${quoteForShell(name)}`;
   const { absence, engineStart } = work;

@@ -6,11 +6,12 @@ import type { Run, ValidationResult } from '../../../operations/action.ts';
 import type { Operation, Target } from '../../../operations/operation.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
 import { waitFor } from '../../../operations/wait.ts';
-import { Failure, type FailureInfo, remedyFromSteps } from '../../../platform/failure.ts';
+import { Failure, type FailureInfo, ignoreFailure, remedyFromSteps } from '../../../platform/failure.ts';
 import { pickFindingDetails } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { remedies } from '../../../platform/remedies.ts';
 import { skep } from '../../../platform/steps/skep.ts';
+import { occupiesNode } from '../../../swarm/nodes/empty.ts';
 import { explainMissingQuorum } from './await-go-ahead.ts';
 import { listNodesWithCommand, type ProceedPlan } from './commands.ts';
 import { toControlRequest } from './control.ts';
@@ -89,6 +90,19 @@ export const validateCommandEvent = async (
   return { guards: command === 'START' ? checkRunningCommands(operation, plan, nodeIds) : [] };
 };
 
+/** Someone may have activated the node since its drain. Without a quorum, the last read has to do. */
+const isStillEmpty = async (
+  { clusters, workload }: MaintenanceDeps,
+  { clusterId }: MaintenancePlan,
+  nodeId: string,
+): Promise<boolean> => {
+  const node = clusters.find(clusterId)?.nodes.get(nodeId);
+  if (node?.availability !== 'DRAIN') return false;
+  const tasks =
+    node.status.state === 'READY' ? await workload.ofNode(clusterId, nodeId).catch(ignoreFailure) : null;
+  return !tasks?.some(occupiesNode);
+};
+
 /** Returns why the node's command cannot start yet, or null. */
 const explainNotReady = async (
   deps: MaintenanceDeps,
@@ -99,8 +113,8 @@ const explainNotReady = async (
   if (work.phase === 'DRAIN') return `${target.name} is being drained`;
   const quorumLoss = await explainMissingQuorum(deps, plan, node);
   if (quorumLoss !== null) return `the command for ${target.name} does not start yet: ${quorumLoss}`;
-  if (!work.skipsDrain && deps.clusters.find(plan.clusterId)?.nodes.get(nodeId)?.availability !== 'DRAIN')
-    return `the command for ${target.name} does not start until the node is drained again`;
+  if (!work.skipsDrain && !(await isStillEmpty(deps, plan, nodeId)))
+    return `the command for ${target.name} does not start until the node is drained and empty again`;
   const host = deps.hosts.findByMember(nodeId);
   // A boot that began before the command must not count as its reboot.
   return plan.proceed === 'REBOOT' &&

@@ -25,7 +25,7 @@ it('keys for all clusters and for the lost one follow its name, and label a node
   await succeed('initCluster', { host: manager.hostId, name: 'test', advertiseAddr: manager.host.address });
   const limited = await succeed('createApiKey', { name: 'limited', role: 'VIEWER', clusters: ['test'] });
   let connectedCount = 0;
-  const subscriptions = [system.server.adminKey, limited.payload.key].map((key) => {
+  const subscriptions: AsyncIterable<unknown>[] = [system.server.adminKey, limited.payload.key].map((key) => {
     const client = createSkepClient({ url: system.server.url, key });
     onTestFinished(() => client.close());
     return client.subscribe(query, {}, { onLine: () => void connectedCount++ });
