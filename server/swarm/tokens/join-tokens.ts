@@ -10,7 +10,7 @@ import { defineAction } from '../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../operations/action-result.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { readWritableCluster, type SpecDeps } from '../clusters/actions/write-swarm-spec.ts';
 import { anyValue } from '../clusters/changes/attribution.ts';
@@ -72,6 +72,8 @@ export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps & { ho
         assertCallerPresent(run, 'token');
         await run.recordSecretRead();
         const { token, address } = await readJoinToken(deps, id, role);
+        // A rotation by docker that Skep noticed only later would seem to have replaced this token.
+        await deps.read.fresh(id).catch(ignoreFailure);
         const revealedAt = deps.clock.now();
         await deps.clusters.change(
           id,

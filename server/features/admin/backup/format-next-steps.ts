@@ -24,6 +24,7 @@ export const formatRevocations = (data: string, pending: PendingRevocations | nu
         '  skep account ls; skep key ls; skep host ls; skep webhook ls; skep notify ls; skep repo ls',
       ]),
   sh`If you cannot sign in, run this while the server runs: skep-server sign-in-link --data ${data}`,
+  'Skep no longer knows who revealed a join token or an unlock key after the backup. If in doubt, rotate them.',
 ];
 
 const confirmEnrolmentsStep = `

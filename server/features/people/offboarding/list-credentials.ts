@@ -1,5 +1,6 @@
 // Lists the keys, invitations, accounts and install commands that a user or key leaves behind.
 import { wholeCluster } from '../../../../shared/grants.ts';
+import type { ApiKey } from '../../../access/api-keys.ts';
 import { canAdminister } from '../../../access/delegation.ts';
 import { type Grants, includesOwner, listGrantedClusters } from '../../../access/grants.ts';
 import type { Actor } from '../../../audit/actor.ts';
@@ -56,23 +57,43 @@ export const listInvitations = (deps: OffboardingDeps, { caller, creators }: Acc
     };
   });
 
-/** The search ends at an account, because what a colleague has created is their own. */
+const toSuspectKey = (
+  deps: OffboardingDeps,
+  caller: Actor,
+  { id, name, grants, lastUsedAt }: ApiKey,
+  creator: string,
+): AccessItem => ({
+  kind: 'API_KEY',
+  id,
+  name,
+  detail: `is an API key of ${creator}`,
+  lastUsedAt,
+  ...describeRights(deps, caller, grants),
+  nextStep: nextStep('If you do not know who uses it, revoke it', skep.revokeKey(id)),
+});
+
+/** What a colleague has created is their own, so it is only named, and only if the holder could sign in as them. */
 export const listAccounts = async (
   deps: OffboardingDeps,
   { caller, creators }: AccessSearch,
 ): Promise<AccessItem[]> => {
   const passwordChanges = await readLastActions(deps.db, ['createAccount', 'setPassword'], creators);
-  return deps.accounts.list().flatMap((account) => {
+  return deps.accounts.list().flatMap((account): AccessItem | AccessItem[] => {
     const { id, name, grants, createdById, passwordSetAt } = account;
     if (account.disabledAt || !account.hasPassword || creators.has(id)) return [];
     const item = { kind: 'ACCOUNT', id, name, ...describeRights(deps, caller, grants) } as const;
     const change = passwordChanges.get(id);
-    if (change && change.at >= passwordSetAt)
-      return {
-        ...item,
-        detail: `is an account whose password ${creators.get(change.actorId)?.name} set`,
-        nextStep: nextStep('Set a new password', skep.setPassword(name)),
-      };
+    if (change && change.at >= passwordSetAt) {
+      const detail = `an account whose password ${creators.get(change.actorId)?.name} set`;
+      const step = nextStep('Set a new password', skep.setPassword(name));
+      const keys = deps.apiKeys.list().filter((key) => key.createdById === id && key.createdAt >= change.at);
+      return [
+        { ...item, detail: `is ${detail}`, nextStep: step },
+        ...keys
+          .filter((key) => deps.apiKeys.isValid(key.id))
+          .map((key) => toSuspectKey(deps, caller, key, `${name}, ${detail}`)),
+      ];
+    }
     const creator = creators.get(createdById ?? '');
     if (!creator || id === caller.id) return [];
     return {

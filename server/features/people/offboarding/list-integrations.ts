@@ -4,20 +4,46 @@ import { isWithinScope } from '../../../access/grants.ts';
 import { nameCluster, nextStep, type SkepCommand } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { AccessItem, AccessSearch, OffboardingDeps } from './item.ts';
+import { readLastActions } from './recorded-actions.ts';
+
+/** Returns a clause such as `alice created` if one of the creators has created or changed the object, or null. */
+export type DescribeAuthor = (
+  object: { id: string; createdById: string | null },
+  verb: string,
+) => string | null;
+
+/** Whoever changes a receiver or a repository can point it at a server of their own. */
+export const readAuthors = async (
+  { db }: OffboardingDeps,
+  { creators }: AccessSearch,
+): Promise<DescribeAuthor> => {
+  const changes = await readLastActions(
+    db,
+    ['updateWebhook', 'updateNotificationChannel', 'updateRepository'],
+    creators,
+  );
+  return ({ id, createdById }, verb) => {
+    const creator = creators.get(createdById ?? '');
+    if (creator) return `${creator.name} ${verb}`;
+    const editor = creators.get(changes.get(id)?.actorId ?? '');
+    return editor ? `${editor.name} changed` : null;
+  };
+};
 
 export const listReceivers = (
   { webhooks, principals }: OffboardingDeps,
-  { caller, creators }: AccessSearch,
+  { caller }: AccessSearch,
+  describeAuthor: DescribeAuthor,
 ): AccessItem[] =>
   webhooks.list().flatMap((webhook) => {
     const { id, name, clusters, channel } = webhook;
-    const creator = creators.get(webhook.createdById);
-    if (!creator || webhook.disabled) return [];
+    const author = describeAuthor(webhook, 'created');
+    if (!author || webhook.disabled) return [];
     return {
       kind: channel ? 'NOTIFICATION_CHANNEL' : 'WEBHOOK',
       id,
       name,
-      detail: `is a ${channel ? 'notification channel' : 'webhook'} that ${creator.name} created`,
+      detail: `is a ${channel ? 'notification channel' : 'webhook'} that ${author}`,
       clusters,
       isVisible: isWithinScope(clusters, principals.getClusterScope(caller, 'webhook:read')),
       nextStep: nextStep(
@@ -31,6 +57,7 @@ export const listReceivers = (
 export const listClusterSettings = (
   deps: OffboardingDeps,
   { caller, creators }: AccessSearch,
+  describeAuthor: DescribeAuthor,
 ): AccessItem[] => {
   const names = new Set([...creators.values()].map(({ name }) => name));
   const inCluster = (clusterId: string | null, text: string, command: SkepCommand) => ({
@@ -40,13 +67,13 @@ export const listClusterSettings = (
   });
   return [
     ...deps.repositories.listStored().flatMap(({ id, name, clusterId, createdById }): AccessItem | [] => {
-      const creator = creators.get(createdById ?? '');
-      if (!creator) return [];
+      const author = describeAuthor({ id, createdById }, 'added');
+      if (!author) return [];
       return {
         kind: 'REPOSITORY',
         id,
         name,
-        detail: `is a repository that ${creator.name} added`,
+        detail: `is a repository that ${author}`,
         ...inCluster(clusterId, 'End their right to push to it, or remove it', skep.removeRepository(name)),
       };
     }),

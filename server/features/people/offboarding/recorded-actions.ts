@@ -1,4 +1,4 @@
-// Reads from the audit log who revealed a secret or set a password, which no other table stores.
+// Reads from the audit log who revealed a secret, set a password or changed an object, which no other table stores.
 import type { MutationName } from '../../../../shared/generated/mutations.ts';
 import type { Database } from '../../../platform/database/database.ts';
 

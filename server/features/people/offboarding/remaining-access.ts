@@ -3,7 +3,7 @@ import type { Actor } from '../../../audit/actor.ts';
 import type { Holder } from './holder.ts';
 import type { AccessItem, OffboardingDeps } from './item.ts';
 import { listAccounts, listEnrolments, listInvitations, listKeys } from './list-credentials.ts';
-import { listClusterSettings, listReceivers } from './list-integrations.ts';
+import { listClusterSettings, listReceivers, readAuthors } from './list-integrations.ts';
 import { listSecrets } from './list-secrets.ts';
 
 /** Keys that have ended count too, because what they created outlives them. */
@@ -23,13 +23,14 @@ export const listRemainingAccess = async (
   caller: Actor,
 ): Promise<AccessItem[]> => {
   const search = { caller, creators: collectCreators(deps, holder) };
+  const describeAuthor = await readAuthors(deps, search);
   return [
     ...listKeys(deps, search),
     ...listInvitations(deps, search),
     ...(await listEnrolments(deps, search)),
     ...(await listSecrets(deps, search)),
     ...(await listAccounts(deps, search)),
-    ...listReceivers(deps, search),
-    ...listClusterSettings(deps, search),
+    ...listReceivers(deps, search, describeAuthor),
+    ...listClusterSettings(deps, search, describeAuthor),
   ];
 };

@@ -56,7 +56,7 @@ const selectKeptItem = ({ name }: Holder, items: readonly AccessItem[], referenc
   throw new Failure(
     'NOT_FOUND',
     `${reference} cannot be kept, because it is not among what ${name} leaves behind`,
-    'use a name or an id from that list',
+    'to see that list, send a dry run that keeps nothing',
   );
 };
 

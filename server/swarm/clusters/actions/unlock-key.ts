@@ -6,7 +6,7 @@ import { assertCallerPresent, runSingleTarget } from '../../../operations/action
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
-import { catchFailure, Failure } from '../../../platform/failure.ts';
+import { catchFailure, Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster, requireCluster } from '../find.ts';
@@ -66,10 +66,15 @@ const unconfirmedKeyWarning = (deps: UnlockKeyDeps, clusterId: string): Warning 
 
 /** Prefers a manager's response to the stored key, because the key may have been changed with docker. */
 const readCurrentOrStoredKey = async (deps: UnlockKeyDeps, run: Run, clusterId: string): Promise<string> => {
-  if (!deps.storedUnlockKeys.has(clusterId)) return readUnlockKey(deps, clusterId);
-  const current = await readUnlockKey(deps, clusterId, timeoutBeforeFallbackMs).catch(catchFailure);
-  if (!(current instanceof Failure)) return current;
-  const stored = await deps.storedUnlockKeys.read(clusterId);
+  const isStored = deps.storedUnlockKeys.has(clusterId);
+  const timeoutMs = isStored ? timeoutBeforeFallbackMs : undefined;
+  const current = await readUnlockKey(deps, clusterId, timeoutMs).catch(catchFailure);
+  if (!(current instanceof Failure)) {
+    // A rotation by docker that Skep noticed only later would seem to have replaced this key.
+    await deps.read.fresh(clusterId).catch(ignoreFailure);
+    return current;
+  }
+  const stored = isStored ? await deps.storedUnlockKeys.read(clusterId) : null;
   if (stored === null) throw current;
   run.warn(unconfirmedKeyWarning(deps, clusterId));
   return stored;

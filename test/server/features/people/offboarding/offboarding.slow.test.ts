@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { at } from '../../../../support/at.ts';
 import { requestSession } from '../../../../support/console-session.ts';
 import { password, readInvitation, sendInvitation } from '../../../../support/credentials.ts';
+import { callDocker } from '../../../../support/docker.ts';
 import { createEngineApi } from '../../../../support/engine-api.ts';
 import { createAgentKey, enrolFakeAgent } from '../../../../support/fake-agent.ts';
 import { runKilledAtFailpoint } from '../../../../support/kill-at-failpoint.ts';
@@ -250,6 +251,26 @@ it('leaves a narrowed account enabled, and revokes the keys of a key', async () 
   const child = await createKey(server, (await createKey(server, perform, 'leaked')).perform, 'planted');
   expect(await skep('key revoke leaked --revoke-access')).toMatchObject({ code: 0, out: 'leaked\n' });
   expect(await isAccepted(server, child)).toBe(false);
+});
+
+it('lists a token that was revealed right after a rotation by docker', async () => {
+  const engine = createEngineApi(at(system.members, 0).host);
+  const key = await createKey(server, perform, 'quick');
+  const { Version, Spec }: any = await callDocker(at(system.members, 0).host, 'GET', '/swarm');
+  await engine.post(`/swarm/update?version=${Version.Index}&rotateWorkerToken=true`, Spec);
+  await key.perform('revealJoinToken', { cluster, role: 'WORKER' });
+  // This read would notice the rotation.
+  await perform('rotateJoinToken', { cluster, role: 'MANAGER', dryRun: true });
+  expect(await listRemaining(key.id)).toEqual(['JOIN_TOKEN worker token']);
+});
+
+it('names a webhook that they changed, and the keys of an account that they could use', async () => {
+  const url = 'https://127.0.0.1:1/hook';
+  const { payload } = await perform('createWebhook', { name: 'shared', url, alarms: ['NODE_DOWN'] });
+  const key = await createKey(server, perform, 'editor');
+  await key.perform('updateWebhook', { id: payload.webhook.id, url: `${url}/other` });
+  await createKey(server, await signInAsOwner({ ...server, adminKey: key.secret }, 'puppet'), 'string');
+  expect(await listRemaining(key.id)).toEqual(['ACCOUNT puppet', 'API_KEY string', 'WEBHOOK shared']);
 });
 
 it('finishes after the server was killed between two steps', async () => {
