@@ -10,12 +10,13 @@ import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
 import type { AnyAction, Run } from './action.ts';
 import { type ActiveOperation, cancelActiveOperation } from './active-operation.ts';
+import { toVisibleBlocker, warnOfLockOwners } from './blockers.ts';
 import type { ChildDeps } from './child.ts';
 import { interruptBlockers } from './interrupt.ts';
-import { createLocks, createWaitWarning } from './locks.ts';
+import { createLocks } from './locks.ts';
 import type { createMergeObservedChanges } from './observed-changes.ts';
 import { type Cancellation, lacksIntent, type Operation, type Warning } from './operation.ts';
-import { canAccessOperation, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
+import { findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { computeOutcome, type OperationOutcome } from './outcome.ts';
 import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
 import { createOperationSaving } from './save-operation.ts';
@@ -79,19 +80,12 @@ export const createOperationRunner = ({
   log: Log;
 }) => {
   const activeOperations = new Map<string, ActiveOperation>();
-  const findVisibleOwner = (owner: string, waiting: Operation | undefined): Operation | null => {
-    const operation = activeOperations.get(owner)?.operation;
-    if (
-      !operation ||
-      (waiting &&
-        principals.isLimitedToStacks(waiting.actor) &&
-        !canAccessOperation(principals, waiting.actor, 'operation:read', operation))
-    )
-      return null;
-    return operation;
-  };
   const locks = createLocks(clock, (owner, waiter) =>
-    findVisibleOwner(owner, activeOperations.get(waiter)?.operation),
+    toVisibleBlocker(
+      principals,
+      activeOperations.get(owner)?.operation,
+      activeOperations.get(waiter)?.operation,
+    ),
   );
   const stopping = new AbortController();
   // Every wait of every operation listens to this signal.
@@ -362,15 +356,14 @@ export const createOperationRunner = ({
      * state.
      */
     listOpen: (): readonly Operation[] => [...activeOperations.values()].map(({ operation }) => operation),
-    /** Names the operation that a dry run would wait for. The writes of a pin are too brief to mention. */
-    warnOfBlocker: (action: AnyAction, operation: Operation): Warning[] => {
-      const owner = locks.listOwners(operation.locks).find((id) => {
-        const other = activeOperations.get(id);
-        if (!other || other.isFinishing || id === operation.parentId) return false;
-        return !other.operation.traits?.writesPins && !action.interrupts?.(other.operation);
-      });
-      return owner ? [createWaitWarning(owner, findVisibleOwner(owner, operation))] : [];
-    },
+    /** Names the operation that a dry run would wait for. */
+    warnOfBlocker: (action: AnyAction, operation: Operation): Warning[] =>
+      warnOfLockOwners(
+        principals,
+        action,
+        operation,
+        locks.listOwners(operation.locks).flatMap((id) => activeOperations.get(id) ?? []),
+      ),
     findActive: (id: string): Operation | undefined => activeOperations.get(id)?.lastSaved,
     waitForRequest: (requestId: string): Promise<unknown> =>
       Promise.all(

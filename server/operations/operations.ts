@@ -14,6 +14,7 @@ import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, ResolvedAction } from './action.ts';
 import { type ChildDeps, toChildKey } from './child.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
+import { createIdempotencyLookup } from './idempotency.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
 import { isLargeRequest } from './limit-refusal.ts';
 import type { ActionName } from './mutation.ts';
@@ -55,13 +56,6 @@ export type Operations = ReturnType<typeof createOperations>;
  * @throws Failure if the request exceeds the limits.
  */
 export type CheckLimits = (action: AnyAction, input: unknown, operation: Operation | null) => Promise<void>;
-
-const keyLifetimeMs = 24 * 3_600_000;
-/**
- * To show progress, `skep` repeats its request with `waitSeconds: 0`. Such a repetition that crosses the refusal must
- * not start the change, because `skep` then reports that nothing was changed.
- */
-const progressRaceMs = 5_000;
 
 export const createOperations = ({
   actions,
@@ -182,36 +176,7 @@ export const createOperations = ({
     endedAt: clock.now(),
   });
 
-  /**
-   * Returns the earlier operation with the same idempotency key, unless the key has expired, or a retry can help after
-   * its refusal.
-   * @param input is used to match operations of earlier versions, which hashed it without an HMAC key.
-   */
-  const findByIdempotencyKey = async (
-    operation: Operation,
-    input: unknown = null,
-    waitMs = 0,
-  ): Promise<Operation | null> => {
-    if (operation.idempotencyKey === null) return null;
-    const found = await store.findByKey(operation.actor.id, operation.action, operation.idempotencyKey);
-    if (!found) return null;
-    const nowMs = clock.now().getTime();
-    const isRetry =
-      found.state === 'REFUSED' &&
-      found.failure?.retryable &&
-      (waitMs > 0 || nowMs - (found.endedAt?.getTime() ?? 0) > progressRaceMs);
-    if (isRetry || nowMs - found.startedAt.getTime() > keyLifetimeMs) {
-      await store.releaseKey(found.id);
-      return null;
-    }
-    if (found.inputHash !== operation.inputHash && found.inputHash !== rehashInput(hashInput(input, null)))
-      throw new Failure(
-        'IDEMPOTENCY_CONFLICT',
-        `operation ${found.id} already used this idempotency key with other input`,
-        'use a new key for each new request',
-      );
-    return runner.findActive(found.id) ?? found;
-  };
+  const findByIdempotencyKey = createIdempotencyLookup({ store, runner, rehashInput, clock });
 
   /**
    * Resolves the action's targets into the operation.

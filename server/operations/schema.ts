@@ -8,6 +8,7 @@ import './schema/backlinks.ts';
 import './schema/filter.ts';
 import './schema/queries.ts';
 import './schema/events.ts';
+import './schema/require-success.ts';
 import './schema/operation-mutation.ts';
 import './schema/input-fields.ts';
 import './schema/mutations.ts';

@@ -7,7 +7,8 @@ const { read, change } = defineCommands({});
 export const accessCommands = {
   listAccounts: () => read(['skep account ls'], { permission: 'key:admin' }),
   inviteAccount: (name: string) => change('inviteAccount', ['skep account invite', name]),
-  setPassword: (name: string) => change('setPassword', ['skep account passwd', name]),
+  setPassword: (name: string) =>
+    change('setPassword', ['skep account passwd', name], { additionalPermissions: ['key:admin'] }),
   disableAccount: (name: string) => change('updateAccount', ['skep account update', name, { disable: true }]),
   revokeUserAccess: (user: string, flags: { disable: boolean }) =>
     change('revokeAccess', ['skep account update', user, { ...flags, 'revoke-access': true }]),

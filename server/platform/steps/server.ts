@@ -22,7 +22,7 @@ export const serverCommands = {
   cancelOperation: (id: string) =>
     change('cancelOperation', ['skep op cancel', id], { inStack: true, input: { id } }),
   verifyAudit: () => read(['skep audit verify'], { view: stepView('AUDIT_LOG') }),
-  deleteSilence: (id: string) => change('deleteSilence', ['skep silence rm', id]),
+  deleteSilence: (id: string) => change('deleteSilence', ['skep silence rm', id], { inStack: true }),
   listWebhooks: () => read(['skep webhook ls'], { permission: 'webhook:write' }),
   testReceiver: (receiver: Receiver) => {
     const { group, noun, view } = describeReceiver(receiver);

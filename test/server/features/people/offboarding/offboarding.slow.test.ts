@@ -253,6 +253,13 @@ it('leaves a narrowed account enabled, and revokes the keys of a key', async () 
   expect(await isAccepted(server, child)).toBe(false);
 });
 
+it('revives no invitation when its issuer is enabled again', async () => {
+  const issuer = await signInAsOwner(server, 'returner');
+  const { link } = (await issuer('inviteAccount', { name: 'invited', role: 'OWNER' })).payload;
+  for (const disabled of [true, false]) await perform('updateAccount', { account: 'returner', disabled });
+  expect(JSON.stringify(await sendInvitation(server, readInvitation(link)))).toContain('INVITATION_INVALID');
+});
+
 it('lists a token that was revealed right after a rotation by docker', async () => {
   const engine = createEngineApi(at(system.members, 0).host);
   const key = await createKey(server, perform, 'quick');
