@@ -104,7 +104,7 @@ describe(`a maintenance with commands, on ${enginesLabel}`, () => {
     const { code, err } = await skep(
       `maintenance roll ${workers} --exec 'exit 255' --proceed reboot --back-deadline 1s`,
     );
-    expect(err).toContain('was not followed by a reboot');
+    expect(err).toMatch(/was not followed by a reboot.*COMMAND_FAILED/s);
     expect(code).toBe(1);
     expect(await listDrained()).toEqual([names[3]]);
   });

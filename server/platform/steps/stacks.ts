@@ -27,7 +27,7 @@ export const stackCommands = {
       input: { repository: id, stacks: [stack] },
     }),
   revokeApproval: (stack: string, id: string) =>
-    change('revokeStackApprovals', ['skep stack revoke', stack, id]),
+    change('revokeStackApprovals', ['skep stack revoke', stack, id], { inStack: false }),
   removeRepository: (name: string) => change('removeRepository', ['skep repo rm', name], repositorySettings),
   showRepository: (name: string) => read(['skep repo show', name], repositorySettings),
   planRepository: (name: string, ref: string) => read(['skep repo plan', name, { ref }]),

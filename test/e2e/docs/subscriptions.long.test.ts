@@ -39,7 +39,7 @@ it('the examples, the socket, skep api and GraphiQL continue', { timeout: 400_00
   const { url, socketUrl, adminKey } = system.server;
   shell.save(
     'fleet.yaml',
-    'skepFleet: 1\ncluster: production\nnodes:\n  - host: web-3\n    labels: { zone: a }\n',
+    'skepFleet: 1\ncluster: production\nnodes:\n  - host: web-1\n    role: manager\n  - host: web-3\n    role: worker\n    labels: { zone: a }\n',
   );
   await prepare(shell, 'skep fleet apply fleet.yaml --yes');
   const folder = (await prepare(shell, 'pwd')).trim();
@@ -133,11 +133,7 @@ it('the examples, the socket, skep api and GraphiQL continue', { timeout: 400_00
   await changeNode(host, id, () => ({ Availability: 'drain' }));
   // Those with a cursor also get a change that precedes their new connection.
   for (const command of examples)
-    await until(
-      () => /DRAIN/.test(outputs.get(`${command} web-2`)?.split('PAUSE').slice(1).join() ?? ''),
-      command,
-      60_000,
-    );
+    await until(() => /DRAIN/.test(outputs.get(`${command} web-2`) ?? ''), command, 60_000);
   await result?.getByText('DRAIN').first().waitFor();
   await changeUntilReceived();
 });

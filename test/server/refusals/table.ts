@@ -1110,7 +1110,13 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'NOT_PINNED',
     'ALREADY_UNAVAILABLE',
   ],
-  proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE', 'WORKLOAD_INCOMPLETE'],
+  proceedMaintenance: [
+    'NOT_WAITING',
+    'NOT_CANCELLABLE',
+    'WORKLOAD_INCOMPLETE',
+    'COMMAND_FAILED',
+    'COMMAND_RUNNING',
+  ],
   pauseMaintenance: ['NOT_CANCELLABLE'],
   resumeMaintenance: ['NOT_CANCELLABLE'],
   // membership/decommission.long.test.ts; the first: features/machines/decommission/move-data.slow.test.ts.

@@ -19,7 +19,7 @@ const suggestLabel = (text: string, { name }: NamedService, label: string, value
 /** @param value of the label: `true`, or the mounts that it applies to. */
 export const suggestDisposable = (service: NamedService, value = 'true'): NextStep =>
   suggestLabel(
-    `If ${service.name} needs none of this data, mark it as disposable`,
+    `If ${service.name} needs none of this data, mark it as disposable, also in its stack file if it has one`,
     service,
     disposableLabel,
     value,

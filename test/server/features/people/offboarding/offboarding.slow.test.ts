@@ -132,6 +132,10 @@ describe('an owner who leaves', () => {
     expect(await isAccepted(server, keys.laptop)).toBe(true);
     expect((await skep('account ls')).out).toMatch(/^bob .* Needs a new link/m);
     await perform('updateAccount', { account: 'alice', disabled: false });
+    // Enabling her has voided the invitation for good, so the next tests need another.
+    secrets.invitation = readInvitation(
+      (await keys.laptop.perform('inviteAccount', { name: 'bob' })).payload.link,
+    );
   });
 
   it('loses nothing through a dry run, or a mistyped name to keep', async () => {
