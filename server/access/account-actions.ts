@@ -146,9 +146,6 @@ export const updateAccountAction = (deps: AccountDeps) =>
         // A plan of 0.2.0 has one grant, without stacks.
         const grants = rights && [rights].flat().map((grant) => ({ ...grant, stacks: grant.stacks ?? null }));
         const disabledAt = disabled ? (deps.accounts.find(id)?.disabledAt ?? deps.clock.now()) : null;
-        // They were listed as void while the account was disabled.
-        if (disabled === false && deps.accounts.find(id)?.disabledAt)
-          await deps.accounts.voidInvitationsFrom(id);
         await deps.accounts.change(id, {
           ...(grants && { grants }),
           ...(disabled === null ? {} : { disabledAt }),

@@ -81,10 +81,6 @@ export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'
       { grants, ...rest }: Partial<Pick<Account, 'grants' | 'disabledAt'>>,
     ): Promise<void> =>
       update(id, { ...rest, ...(grants && { grantsJson: JSON.stringify(grants) }), ...noInvitation }),
-    voidInvitationsFrom: async (issuerId: string): Promise<void> => {
-      for (const { id, invitationIssuerJson } of [...rows.values()])
-        if (JSON.parse(invitationIssuerJson ?? '{}').id === issuerId) await update(id, noInvitation);
-    },
     setPassword: (id: string, passwordHash: string): Promise<void> =>
       update(id, { passwordHash, passwordSetAt: clock.now(), ...noInvitation }),
     delete: (id: string): Promise<void> =>

@@ -59,7 +59,10 @@ const callers = (['viewer', 'operator', 'admin', 'owner'] as const).flatMap((rol
   [null, ['shop']].map((stacks): Grants => [{ role, permissions: [], clusters: null, stacks }]),
 );
 
-describe.each(commands.filter(({ command }) => command.startsWith('skep ')))('$command', (command) => {
+/** No release stored a step with `stack revoke` as text, so the frozen parser does not know that command. */
+const storedCommands = commands.filter(({ command }) => /^skep (?!stack revoke )/.test(command));
+
+describe.each(storedCommands)('$command', (command) => {
   it('asks the same people as its stored form', () => {
     const stored = { text: '', command: command.command, mutation: null };
     const place = { cluster: 'c', stack: 'shop' };

@@ -39,7 +39,7 @@ export const listKeys = (deps: OffboardingDeps, { caller, creators }: AccessSear
     };
   });
 
-/** An invitation whose issuer lacks the permission counts too, because it works again with wider grants. */
+/** An invitation whose issuer is disabled counts too, because it works again once the issuer is enabled. */
 export const listInvitations = (deps: OffboardingDeps, { caller, creators }: AccessSearch): AccessItem[] =>
   deps.accounts.list().flatMap(({ id, name, grants, invitationExpiresAt }) => {
     const issuer: Actor | null = JSON.parse(deps.accounts.findRow(id)?.invitationIssuerJson ?? 'null');

@@ -72,7 +72,9 @@ const openHttp = (
     }
   };
   const ended = read().catch((error: unknown) => {
-    if (!controller.signal.aborted) throw error;
+    // Like a WebSocket, a stream is broken off when its grants change.
+    const isBrokenOff = transport === 'SSE' && error instanceof Error && error.message === 'terminated';
+    if (!controller.signal.aborted && !isBrokenOff) throw error;
   });
   return { results, ended, stop: () => controller.abort() };
 };
