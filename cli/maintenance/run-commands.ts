@@ -34,11 +34,13 @@ const readMaintenance = async (session: Session, id: string) => {
       `Operation ${id} is not a maintenance with commands.`,
       'Start one: skep maintenance roll --exec',
     );
-  const unfinished = maintenance.nodes.flatMap((node) => {
-    const target = targets.find((other) => other.id === node.id);
-    return target?.state === 'RUNNING' && node.wentOn === null ? [{ ...node, name: target.name }] : [];
-  });
-  return { ...maintenance, unfinished };
+  const repeated = maintenance.nodes.filter(
+    (node) =>
+      node.wentOn === null &&
+      (node.commandState === 'RUNNING' || node.commandState === 'FAILED') &&
+      targets.some((target) => target.id === node.id && target.state === 'RUNNING'),
+  );
+  return { ...maintenance, repeated };
 };
 
 const describeFailedCommand = ({ hostname }: StartedNode, { code, text }: CommandResult): string =>
@@ -55,10 +57,7 @@ const runAllCommands = async (
   session: Session,
   { id, command, env, options }: Job,
 ): Promise<{ failures: Report[]; hasFailed: boolean }> => {
-  const { proceed, maxUnavailable, unfinished } = await readMaintenance(session, id);
-  const repeated = unfinished.filter(
-    ({ commandState }) => commandState === 'RUNNING' || commandState === 'FAILED',
-  );
+  const { proceed, maxUnavailable, repeated } = await readMaintenance(session, id);
   const failures: Report[] = [];
   const stop = new AbortController();
   const stopped = AbortSignal.any([session.signal, stop.signal]);
@@ -83,8 +82,11 @@ const runAllCommands = async (
       session.err(describeFailedCommand(node, result));
       stop.abort();
     }
-    const input = { operation: id, nodes: [node.nodeId], command: isDone ? 'DONE' : 'FAILED' } as const;
-    const report = await reportCommand(session, { ...input, nodes: [...input.nodes] }, session.signal);
+    const report = await reportCommand(
+      session,
+      { operation: id, nodes: [node.nodeId], command: isDone ? 'DONE' : 'FAILED' },
+      session.signal,
+    );
     if (report.state !== 'SUCCEEDED') fail(report);
   };
 

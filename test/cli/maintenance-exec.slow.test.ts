@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { type DrainFixture, startDrainFixture } from '../support/drain-fixture.ts';
 import { enginesLabel } from '../support/engines.ts';
+import { waitForAgents } from '../support/operations.ts';
 import { createPatchCommand, createReboots } from '../support/patch-command.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { until } from '../support/until.ts';
@@ -107,6 +108,26 @@ describe(`a maintenance with commands, on ${enginesLabel}`, () => {
     expect(err).toMatch(/was not followed by a reboot.*COMMAND_FAILED/s);
     expect(code).toBe(1);
     expect(await listDrained()).toEqual([names[3]]);
+  });
+
+  it('ends the maintenance if the node does not come back', async () => {
+    const command = createPatchCommand();
+    const { host, agent } = at(lab.system.members, 3);
+    const result = skep(
+      `maintenance roll ${workers} --exec ${command.path} --proceed reboot --back-deadline 1s`,
+    );
+    const call = await command.next();
+    await agent.stop();
+    await host.powerOff();
+    call.exit(255);
+    const { code, err } = await result;
+    expect(err).toContain('NOT_BACK');
+    expect(err).not.toContain('stays open');
+    expect(code).toBe(1);
+    expect(await listDrained()).toEqual([names[3]]);
+    await host.start();
+    await agent.start();
+    await waitForAgents(lab.system.graphql);
   });
 
   it('drains no further node for a dead client, and repeats its command only with an override', async () => {

@@ -45,7 +45,7 @@ const passOn = (failure: FailureInfo | null): Failure =>
     : new Failure('CANCELLED', 'the maintenance was cancelled');
 
 const assertNotFailed = ({ state, failure }: Operation): void => {
-  if (state === 'CANCELLING' || (isFinal(state) && state !== 'SUCCEEDED')) throw passOn(failure);
+  if (isFinal(state) && state !== 'SUCCEEDED') throw passOn(failure);
 };
 
 const createCommandFailure = ({ operation }: Maintenance, { target, work }: MaintainedNode): Failure =>
@@ -167,7 +167,12 @@ const checkNodeFinished = async (
   const { operation, plan } = maintenance;
   const target = operation.targets.find((other) => other.id === nodeIds[0]);
   if (target?.state === 'SUCCEEDED') return null;
-  if (target?.state !== 'RUNNING') throw passOn(target?.failure ?? operation.failure);
+  if (target?.state !== 'RUNNING') {
+    // The caller would otherwise find the maintenance still open, and offer to continue it.
+    const isEnding = !isFinal(operation.state) && operation.targets.every(({ state }) => state !== 'RUNNING');
+    if (isEnding) return 'waiting until the maintenance has ended';
+    throw passOn(target?.failure ?? operation.failure);
+  }
   const failed = listNodesWithCommand(operation, plan, 'FAILED').find((node) => node.target === target);
   if (failed) throw createCommandFailure(maintenance, failed);
   const step = operation.steps.findLast((other) => other.target === target.id && other.state === 'RUNNING');
