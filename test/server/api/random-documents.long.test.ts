@@ -54,8 +54,9 @@ it(`over HTTP (seed ${seed})`, async () => {
     fc.asyncProperty(fc.gen(), async (g) => {
       const { query } = randomDocument(schema, g, ['query', 'query', 'mutation']);
       const { status, text } = await send(server, { body: JSON.stringify({ query }) });
-      expect({ query, status }).toEqual({ query, status: 200 });
       const { data, errors = [] } = JSON.parse(text);
+      const hasErrorStatus = !data && query.includes('requireSuccess: true');
+      expect(hasErrorStatus ? [400, 403, 409] : [200], query).toContain(status);
       if (data) answered += 1;
       check(query, errors, text);
     }),

@@ -156,7 +156,8 @@ it('a mutation ends with a result or an expected refusal, whatever its input', a
         }),
       );
       for (const { name, input, data, errors = [] } of responses) {
-        if (data?.[name]) taken += 1;
+        // With `requireSuccess`, an operation that has not succeeded comes as an error with its state.
+        if (data?.[name] || errors[0]?.extensions?.state) taken += 1;
         for (const { message, extensions } of errors) {
           const code = extensions?.code;
           expect({
