@@ -18,6 +18,7 @@ import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';
 import { send } from '../api/raw.ts';
+import { openShell } from './grants/shell.ts';
 
 const env: NodeJS.ProcessEnv = { SKEP_ALLOWED_ORIGINS: 'https://frontend.example' };
 let system: System;
@@ -140,6 +141,15 @@ describe('with a required second factor', () => {
     onTestFinished(() => subscriber.stop());
     await until(() => subscriber.errors.length > 0, 'the subscription is refused');
     expect(JSON.stringify(subscriber.errors)).toContain(code);
+  });
+
+  it('an earlier token cannot open a shell', async () => {
+    const shell = openShell(
+      system.server,
+      { authorization: `Bearer ${token}` },
+      { cluster: 'test', task: 'any' },
+    );
+    expect(await shell.refusal).toBe(code);
   });
 
   it('skep names the console', async () => {
