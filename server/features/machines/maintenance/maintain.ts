@@ -1,6 +1,7 @@
 // Maintains one node: drains it, waits for the go-ahead and its recovery, restores its availability and waits for
 // its services. Each phase is stored before it starts, so that the same phase resumes after a server restart.
 
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Run } from '../../../operations/action.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
@@ -50,15 +51,28 @@ const withConcurrencyHint = ({ operation }: Run, failure: Failure): Failure =>
       )
     : failure;
 
+/** A repeated maintenance would keep this node drained, and the other nodes would wait for it forever. */
+const withRestartHint = ({ target, work }: MaintainedNode, failure: Failure): Failure =>
+  failure.code === 'DRAIN_DEADLINE' && work.earlier !== 'DRAIN'
+    ? new Failure(
+        failure.code,
+        failure.message,
+        sh`check why the tasks have not ended, then run: skep node update --availability ${work.earlier.toLowerCase()} ${target.name}. Start the maintenance again for the remaining nodes, with a longer drain deadline if the tasks need it`,
+        { isRetryable: false },
+      )
+    : failure;
+
 /** @returns a description of the state that a cancelled graceful drain has restored, or else null. */
 const drain = (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  { nodeId, work: { earlier, since, wasDown } }: MaintainedNode,
+  maintained: MaintainedNode,
   onDrained: () => void,
 ): Promise<string | null> => {
   const { clusterId } = plan;
+  const { nodeId } = maintained;
+  const { earlier, since, wasDown } = maintained.work;
   const deadline = computeDeadline(run.clock, new Date(since), plan.drainDeadlineSeconds);
   return run.step('drain', nodeId, async (updateStep) => {
     const [node] = requireNodes(await retryRead(run, () => deps.change.readForChange(clusterId)), [nodeId]);
@@ -70,11 +84,14 @@ const drain = (
     if (restored instanceof Failure) throw withConcurrencyHint(run, restored);
     if (restored || run.cancel.aborted) return restored ?? null;
     onDrained();
-    if (wasDown) updateStep('it was Down, so its tasks already run elsewhere');
-    else
-      await awaitEmpty(deps, run, clusterId, nodeId, deadline, (remaining) => {
-        if (remaining > 0) updateStep(`${remaining} tasks are left`);
-      });
+    if (wasDown) {
+      updateStep('it was Down, so its tasks already run elsewhere');
+      return null;
+    }
+    const emptied = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (remaining) => {
+      if (remaining > 0) updateStep(`${remaining} tasks are left`);
+    }).catch(catchFailure);
+    if (emptied instanceof Failure) throw withRestartHint(maintained, emptied);
     return null;
   });
 };

@@ -372,6 +372,15 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       [at(ids, 4)]: 'SUCCEEDED ',
     });
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'drain', 'active']);
+    const { operation } = await system.graphql(
+      'query($id: ID!) { operation(id: $id) { targets { id name failure { hint retryable } } } }',
+      { id },
+    );
+    const failed = operation.targets.find((target: any) => target.id === at(ids, 3));
+    expect(failed.failure).toMatchObject({
+      retryable: false,
+      hint: expect.stringContaining(`--availability active ${failed.name}. Start the maintenance again`),
+    });
   });
 
   it('HOOK: is called once per node and continues on 2xx; any other status or a timeout stops it', async () => {
