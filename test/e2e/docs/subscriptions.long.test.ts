@@ -9,6 +9,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../../support/at.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
 import { changeNode } from '../../support/docker.ts';
+import { runGraphiqlExample } from '../../support/graphiql.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
 import { waitForAgents } from '../../support/operations.ts';
 import { readSnippets } from '../../support/snippets.ts';
@@ -88,12 +89,7 @@ it('the examples, the socket, skep api and GraphiQL continue', { timeout: 400_00
   if (page) {
     await signIn(page, new URL('/', url).href, adminKey);
     await page.goto(new URL('/graphiql', url).href);
-    await page.locator('.graphiql-tab-button', { hasText: 'WatchNodes' }).click();
-    await page
-      .getByRole('region', { name: 'Query Editor' })
-      .getByText('WatchNodes', { exact: true })
-      .waitFor();
-    await page.locator('.graphiql-execute-button').click();
+    await runGraphiqlExample(page, 'WatchNodes');
   }
   const result = page?.getByRole('region', { name: 'Result Window' });
 
@@ -125,6 +121,7 @@ it('the examples, the socket, skep api and GraphiQL continue', { timeout: 400_00
   await until(() => outputs.get('node apollo.mjs web-2'), 'the programs run', 90_000);
   await changeUntilReceived();
   await changeUntilReceived();
+  await result?.getByText('web-3').first().waitFor();
 
   await system.server.stop();
   await setTimeout(outageMs);

@@ -10,6 +10,7 @@ import { reservePort, startServer } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { browserSkipReason, openBrowser, openBrowserSession } from '../../support/browser.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
+import { runGraphiqlExample } from '../../support/graphiql.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -186,25 +187,20 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
     await page.getByLabel('API key').fill(system.server.adminKey);
     await page.getByLabel('API key').press('Enter');
     const result = page.getByRole('region', { name: 'Result Window' });
-    const runExample = async (name: string): Promise<void> => {
-      await page.locator('.graphiql-tab-button', { hasText: name }).click();
-      await page.getByRole('region', { name: 'Query Editor' }).getByText(name, { exact: true }).waitFor();
-      await page.locator('.graphiql-execute-button').click();
-    };
     const { hostname } = at(system.members, 1).host;
-    await runExample('ListNodes');
+    await runGraphiqlExample(page, 'ListNodes');
     await result.getByText(hostname).waitFor();
 
-    await runExample('DrainNode');
+    await runGraphiqlExample(page, 'DrainNode');
     await result.getByText('NOT_FOUND').waitFor();
 
-    await runExample('WatchNodes');
+    await runGraphiqlExample(page, 'WatchNodes');
     await until(() => isSubscribed, 'the subscription is sent');
     const perform = createPerform(system.server.url, system.server.adminKey);
     await perform('drainNodes', { nodes: [hostname], reason: 'new disk' });
     await result.getByText('DRAIN').waitFor();
 
-    await runExample('WhoChangedNodes');
+    await runGraphiqlExample(page, 'WhoChangedNodes');
     await result.getByText('new disk').waitFor();
     await page.getByRole('button', { name: 'Show Documentation Explorer' }).click();
     await page.getByRole('link', { name: 'Subscription', exact: true }).waitFor();
