@@ -53,6 +53,7 @@ describe.skipIf(browserSkipReason)(
       await signIn(page, getConsoleUrl(system), system.server.adminKey);
       await page.getByRole('heading', { level: 1 }).waitFor();
       await page.locator('.comb a').first().waitFor();
+      await page.getByText('The Docker engines are simulated').waitFor();
       await until(() => open.size === 0, 'all is loaded');
       const total = [...scripts.values()].reduce((sum, bytes) => sum + bytes, 0);
       console.log(`first load: ${scripts.size} scripts, ${total} bytes gzipped, of at most ${maxBytes}`);

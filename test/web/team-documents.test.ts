@@ -17,6 +17,7 @@ const clusterDocuments = [
   'ClusterTick',
   'DecommissionNodes',
   'DriftTick',
+  'EngineSystem',
   'FollowSetup',
   'HostTick',
   'MoveService',

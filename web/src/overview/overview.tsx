@@ -31,6 +31,7 @@ import { NoSwarm } from './no-swarm.tsx';
 import { findHighestLoad } from './node-load.ts';
 import { ProblemList, ProblemsSection, selectRootProblems } from './problems.tsx';
 import { ReplacedClusters } from './replaced-clusters.tsx';
+import { SimulationNote } from './simulation-note.tsx';
 import { StacksSection } from './stacks-section.tsx';
 
 const StacksOverview = lazyComponent(() => import('./stacks-overview.tsx'));
@@ -55,7 +56,12 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
       title={problemSummary || outage || describeWithoutProblems(stacks.rows, load)}
-      text={`${formatCurrentTime()}. ${describeRest(name, problemSummary !== '', outage, load, stacks.rows)}.`}
+      text={
+        <>
+          {formatCurrentTime()}. {describeRest(name, problemSummary !== '', outage, load, stacks.rows)}.
+          <SimulationNote cluster={id} />
+        </>
+      }
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (
