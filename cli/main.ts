@@ -30,13 +30,17 @@ const formatCommandPath = (command: Command): string =>
 const run = async (): Promise<ExitStatus> => {
   let commandPath: string | undefined;
   try {
-    const program = createProgram({ exit, signal: interrupt.signal, env: process.env }, process.argv[2]);
+    const args = process.argv.slice(2);
+    const isCompletion = args[0] === 'complete' && args[1] === '--';
+    const runtime = { exit, signal: interrupt.signal, env: process.env };
+    // The last word of a completion may be unfinished, so it does not select a command.
+    const program = await createProgram(runtime, isCompletion ? args.slice(2, -1) : args);
     program.hook('preAction', (_, command) => {
       commandPath = formatCommandPath(command);
     });
-    if (process.argv[2] === 'complete' && process.argv[3] === '--') {
+    if (isCompletion) {
       const { complete } = await import('./complete.ts');
-      await complete(program, process.argv.slice(4), process.env);
+      await complete(program, args.slice(2), process.env);
     } else await program.parseAsync(normalizeBooleanFlags(program, process.argv));
     return exit.status;
   } catch (error) {

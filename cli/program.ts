@@ -1,91 +1,56 @@
 // Builds the Commander program with all commands of `skep`.
 import { Command } from 'commander';
 import { addServerOptions, type CliRuntime } from './command.ts';
-import { addAccount } from './commands/account.ts';
-import { addApi } from './commands/api.ts';
-import { addAudit } from './commands/audit.ts';
-import { addBackup } from './commands/backup.ts';
-import { addCluster } from './commands/cluster.ts';
-import { addCompletion } from './commands/completion.ts';
-import { addContext } from './commands/context.ts';
-import { addDecommission, addDrain } from './commands/drain.ts';
-import { addEnrolment } from './commands/enrolment.ts';
-import { addExec } from './commands/exec.ts';
-import { addFleet } from './commands/fleet.ts';
-import { addHelp } from './commands/help.ts';
-import { addHost } from './commands/host.ts';
-import { addImport } from './commands/import.ts';
-import { addKey } from './commands/key.ts';
-import { addLogin, addLogout } from './commands/login.ts';
-import { addMaintenance } from './commands/maintenance.ts';
-import { addNetwork } from './commands/network.ts';
-import { addNode } from './commands/node.ts';
-import { addNotify } from './commands/notify.ts';
-import { addOperation } from './commands/operation.ts';
-import { addPreflight } from './commands/preflight.ts';
-import { addProblems } from './commands/problems.ts';
-import { addRegistry } from './commands/registry.ts';
-import { addRepo } from './commands/repo.ts';
-import { addConfig, addSecret } from './commands/secrets-and-configs.ts';
-import { addService } from './commands/services.ts';
-import { addSilence } from './commands/silence.ts';
-import { addStack } from './commands/stack.ts';
-import { addSwarm } from './commands/swarm.ts';
-import { addVersion, version } from './commands/version.ts';
-import { addVolume } from './commands/volume.ts';
-import { addWatch } from './commands/watch.ts';
-import { addWebhook } from './commands/webhook.ts';
-import { addWhoami } from './commands/whoami.ts';
+import { addCommands, type CommandLoaders } from './load-commands.ts';
 import { scrubSecrets } from './output/scrub.ts';
 import { warnOfRepeatedFlags } from './repeated-flags.ts';
-import { formatCommandPath, suggestCommand } from './suggest-command.ts';
+import { findSubcommand, formatCommandPath, suggestCommand } from './suggest-command.ts';
+import { version } from './version.ts';
 
-type AddCommand = (runtime: CliRuntime, program: Command) => void;
-
-const commandsByHeading: Record<string, Record<string, AddCommand>> = {
+const commandsByHeading: Record<string, CommandLoaders> = {
   'Docker commands:': {
-    swarm: addSwarm,
-    node: addNode,
-    service: addService,
-    stack: addStack,
-    network: addNetwork,
-    volume: addVolume,
-    secret: addSecret,
-    config: addConfig,
-    exec: addExec,
+    swarm: async () => (await import('./commands/swarm.ts')).addSwarm,
+    node: async () => (await import('./commands/node.ts')).addNode,
+    service: async () => (await import('./commands/services.ts')).addService,
+    stack: async () => (await import('./commands/stack.ts')).addStack,
+    network: async () => (await import('./commands/network.ts')).addNetwork,
+    volume: async () => (await import('./commands/volume.ts')).addVolume,
+    secret: async () => (await import('./commands/secrets-and-configs.ts')).addSecret,
+    config: async () => (await import('./commands/secrets-and-configs.ts')).addConfig,
+    exec: async () => (await import('./commands/exec.ts')).addExec,
   },
   'Skep commands:': {
-    problems: addProblems,
-    notify: addNotify,
-    silence: addSilence,
-    drain: addDrain,
-    decommission: addDecommission,
-    maintenance: addMaintenance,
-    op: addOperation,
-    watch: addWatch,
-    audit: addAudit,
-    host: addHost,
-    enrolment: addEnrolment,
-    preflight: addPreflight,
-    cluster: addCluster,
-    fleet: addFleet,
-    repo: addRepo,
-    import: addImport,
-    key: addKey,
-    account: addAccount,
-    webhook: addWebhook,
-    registry: addRegistry,
-    backup: addBackup,
-    api: addApi,
+    problems: async () => (await import('./commands/problems.ts')).addProblems,
+    notify: async () => (await import('./commands/notify.ts')).addNotify,
+    silence: async () => (await import('./commands/silence.ts')).addSilence,
+    drain: async () => (await import('./commands/drain.ts')).addDrain,
+    decommission: async () => (await import('./commands/drain.ts')).addDecommission,
+    maintenance: async () => (await import('./commands/maintenance.ts')).addMaintenance,
+    op: async () => (await import('./commands/operation.ts')).addOperation,
+    watch: async () => (await import('./commands/watch.ts')).addWatch,
+    audit: async () => (await import('./commands/audit.ts')).addAudit,
+    host: async () => (await import('./commands/host.ts')).addHost,
+    enrolment: async () => (await import('./commands/enrolment.ts')).addEnrolment,
+    preflight: async () => (await import('./commands/preflight.ts')).addPreflight,
+    cluster: async () => (await import('./commands/cluster.ts')).addCluster,
+    fleet: async () => (await import('./commands/fleet.ts')).addFleet,
+    repo: async () => (await import('./commands/repo.ts')).addRepo,
+    import: async () => (await import('./commands/import.ts')).addImport,
+    key: async () => (await import('./commands/key.ts')).addKey,
+    account: async () => (await import('./commands/account.ts')).addAccount,
+    webhook: async () => (await import('./commands/webhook.ts')).addWebhook,
+    registry: async () => (await import('./commands/registry.ts')).addRegistry,
+    backup: async () => (await import('./commands/backup.ts')).addBackup,
+    api: async () => (await import('./commands/api.ts')).addApi,
   },
   'Other commands:': {
-    login: addLogin,
-    logout: addLogout,
-    context: addContext,
-    whoami: addWhoami,
-    completion: addCompletion,
-    version: addVersion,
-    help: addHelp,
+    login: async () => (await import('./commands/login.ts')).addLogin,
+    logout: async () => (await import('./commands/login.ts')).addLogout,
+    context: async () => (await import('./commands/context.ts')).addContext,
+    whoami: async () => (await import('./commands/whoami.ts')).addWhoami,
+    completion: async () => (await import('./commands/completion.ts')).addCompletion,
+    version: async () => (await import('./commands/version.ts')).addVersion,
+    help: async () => (await import('./commands/help.ts')).addHelp,
   },
 };
 
@@ -105,25 +70,18 @@ const description = [
   ...everydayCommands.map(([commandLine, purpose]) => `  skep ${commandLine.padEnd(31)}${purpose}`),
 ].join('\n');
 
-/**
- * @param firstArg the first argument. If it names a command, only that command is created, because creating
- * all of them takes longer than running one.
- */
-export const createProgram = (runtime: CliRuntime, firstArg?: string): Command => {
-  const isCommand = Object.values(commandsByHeading).some(
-    (groups) => firstArg !== undefined && Object.hasOwn(groups, firstArg),
-  );
-  const onlyCommand = isCommand && firstArg !== 'help' ? firstArg : undefined;
+/** @param name the only command to load; default: all */
+const buildProgram = async (runtime: CliRuntime, name?: string, subcommand?: string): Promise<Command> => {
   const program = new Command('skep');
   program
     .description(description)
     .version(version, '-v, --version', 'print the version of skep')
     .enablePositionalOptions();
   addServerOptions(program);
-  for (const [heading, groups] of Object.entries(commandsByHeading)) {
+  for (const [heading, loaders] of Object.entries(commandsByHeading)) {
+    if (name !== undefined && !Object.hasOwn(loaders, name)) continue;
     program.commandsGroup(heading);
-    for (const [name, add] of Object.entries(groups))
-      if (onlyCommand === undefined || onlyCommand === name) add(runtime, program);
+    await addCommands(runtime, program, loaders, name, subcommand);
   }
   program.addHelpText(
     'after',
@@ -131,12 +89,33 @@ export const createProgram = (runtime: CliRuntime, firstArg?: string): Command =
   );
   // Without their arguments, the commands leave room for one line of description each.
   program.configureHelp({ subcommandTerm: (command) => command.name() });
-  configureErrorHandling(runtime, program);
+  configureErrorHandling(program, program);
   return program;
 };
 
+/** Skips the options before the command, such as `--context prod`. */
+const skipServerOptions = (args: readonly string[]): readonly string[] => {
+  const flags = addServerOptions(new Command()).options.map(({ long }) => long);
+  let index = 0;
+  while (flags.includes(args[index]?.split('=')[0])) index += args[index]?.includes('=') ? 1 : 2;
+  return args.slice(index);
+};
+
+/** @param args the command line after `skep`. If it names a command, only that command is loaded. */
+export const createProgram = async (runtime: CliRuntime, args: readonly string[] = []): Promise<Command> => {
+  const [name = '', subcommand] = skipServerOptions(args);
+  const isCommand = Object.values(commandsByHeading).some((loaders) => Object.hasOwn(loaders, name));
+  if (!isCommand || name === 'help') return buildProgram(runtime);
+  const program = await buildProgram(runtime, name, subcommand);
+  const group = findSubcommand(program, name);
+  // The suggestion for an unknown subcommand may be in any group.
+  const isUnknown =
+    group?.commands.length && subcommand && !subcommand.startsWith('-') && !findSubcommand(group, subcommand);
+  return isUnknown ? buildProgram(runtime) : program;
+};
+
 /** Makes every command throw on invalid usage instead of exiting the process. */
-const configureErrorHandling = (runtime: CliRuntime, command: Command): void => {
+const configureErrorHandling = (program: Command, command: Command): void => {
   const commandPath = formatCommandPath(command);
   warnOfRepeatedFlags(command);
   command
@@ -146,12 +125,11 @@ const configureErrorHandling = (runtime: CliRuntime, command: Command): void => 
     .configureOutput({
       outputError: (text, write) => {
         const words = [...commandPath.split(' ').slice(1), ...command.args];
-        const suggestion =
-          command.commands.length > 0 ? suggestCommand(createProgram(runtime), words) : undefined;
+        const suggestion = command.commands.length > 0 ? suggestCommand(program, words) : undefined;
         if (suggestion) command.showHelpAfterError(`Hint: Use ${suggestion}`);
         // Commander's second line guesses by spelling, such as `stack` for `status`.
         write(scrubSecrets(suggestion ? text.replace(/\n\(Did you mean .*/, '') : text));
       },
     });
-  for (const child of command.commands) configureErrorHandling(runtime, child);
+  for (const child of command.commands) configureErrorHandling(program, child);
 };

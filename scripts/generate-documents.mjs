@@ -20,7 +20,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 const targets = [
   { folder: 'web/src', file: 'web/generated/documents.ts' },
-  { folder: 'cli', file: 'cli/generated/documents.ts' },
+  { folder: 'cli', file: 'cli/generated/documents.ts', sharesFragments: true },
 ];
 
 const config = {
@@ -57,6 +57,23 @@ const generate = ({ schema, schemaAst }, documents, file, pluginNames, overrides
     pluginMap: Object.fromEntries(pluginNames.map((name) => [name, plugins[name]])),
     config: { ...config, ...overrides },
   });
+
+/**
+ * The generator repeats a fragment in each document that uses it, which makes the file that every command loads three
+ * times as large. This declares each fragment once. The documents keep their text.
+ *
+ * @param {string} code
+ */
+const shareFragments = (code) => {
+  /** @type {Map<string, string>} */
+  const fragments = new Map();
+  const documents = code.replace(/fragment (\w+) on \w+ \{\n.*?\n\}/gs, (text, name) => {
+    fragments.set(name, text);
+    return `\${fragments.${name}}`;
+  });
+  const entries = [...fragments].map(([name, text]) => `  ${name}: \`${text}\`,\n`);
+  return `const fragments = {\n${entries.join('')}};\n${documents}`;
+};
 
 /** @param {string} folder */
 const readDocuments = (folder) =>
@@ -99,14 +116,18 @@ export const generateDocuments = async () => {
   const schemas = { schema, schemaAst: buildASTSchema(schema) };
   await generateMutationTable(schemas);
   const sharedFragments = readDocuments('shared');
-  for (const { folder, file } of targets) {
+  for (const { folder, file, sharesFragments } of targets) {
     const documents = existsSync(join(root, folder)) ? readDocuments(folder) : [];
     if (documents.length === 0) continue;
     const text = await generate(schemas, [...sharedFragments, ...documents], file, [
       'typescriptOperations',
       'typedDocumentNode',
     ]);
-    writeGenerated(file, `${folder}/**/*.graphql, shared/*.graphql and schema.graphql`, text);
+    writeGenerated(
+      file,
+      `${folder}/**/*.graphql, shared/*.graphql and schema.graphql`,
+      sharesFragments ? shareFragments(text) : text,
+    );
   }
   await generateClientDocuments(schemas);
 };

@@ -26,14 +26,17 @@ const formatNotice = (folder) => {
  * and the list of packages.
  *
  * @param {string} bundlePath
- * @param {readonly Metafile[]} metafiles
+ * @param {readonly string[]} folders the folders of the bundled packages
  * @returns {import('./bundle-options.mjs').OutputFile[]}
  */
-export const createLicenseFiles = (bundlePath, metafiles) => {
-  const folders = listBundledPackages(metafiles);
+export const createLicenseFilesForPackages = (bundlePath, folders) => {
   const notices = [...new Set(folders.map(formatNotice))].sort();
   return [
     { path: `dist/licenses/${basename(bundlePath)}.md`, contents: `${notices.join('\n\n')}\n` },
     createPackageListFile(bundlePath, folders),
   ];
 };
+
+/** @type {(bundlePath: string, metafiles: readonly Metafile[]) => import('./bundle-options.mjs').OutputFile[]} */
+export const createLicenseFiles = (bundlePath, metafiles) =>
+  createLicenseFilesForPackages(bundlePath, listBundledPackages(metafiles));

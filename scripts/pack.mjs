@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { cliChunkFolder } from './build-cli.mjs';
 import { queryCompilers } from './build-server.mjs';
 import { hashbang } from './bundle-options.mjs';
 import { npmCommand } from './npm.mjs';
@@ -75,7 +76,7 @@ const programs = [
   {
     folder: 'skep',
     bin: 'skep-launcher.cjs',
-    files: ['skep.cjs'],
+    files: ['skep.cjs', cliChunkFolder],
     notices: ['licenses/skep.cjs.md'],
     manifest: {
       name: 'skep',

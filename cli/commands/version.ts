@@ -1,11 +1,9 @@
 // `skep version`: prints the versions of the CLI and the server.
 import type { Command } from 'commander';
-import packageFile from '../../package.json' with { type: 'json' };
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { ViewerDocument } from '../generated/documents.ts';
 import { loadGrantFormatter } from '../grants.ts';
-
-export const { version } = packageFile;
+import { version } from '../version.ts';
 
 export const addVersion = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{ client?: boolean }>(

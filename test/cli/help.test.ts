@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { createProgram } from '../../cli/program.ts';
 import { commandAlternatives, findSubcommand, formatCommandPath } from '../../cli/suggest-command.ts';
 
-const program = createProgram({
+const program = await createProgram({
   exit: { status: 'succeeded' },
   signal: new AbortController().signal,
   env: {},
@@ -93,9 +93,9 @@ const expectValidCommands = (text: string): void => {
   }
 };
 
-it('describes the common flags of a service with --help, and all of them with skep help', () => {
+it('describes the common flags of a service with --help, and all of them with skep help', async () => {
   const runtime = { exit: { status: 'succeeded' as const }, signal: new AbortController().signal, env: {} };
-  const own = createProgram(runtime);
+  const own = await createProgram(runtime);
   const update = commandsOf(own).find((command) => formatCommandPath(command) === 'skep service update');
   const short = update?.helpInformation() ?? '';
   expect(short.split('\n').length).toBeLessThan(100);
@@ -108,6 +108,21 @@ it('describes the common flags of a service with --help, and all of them with sk
   for (const { flags } of update?.options ?? []) expect(full).toContain(flags);
 });
 
+it('loads only the command that a line names, also after the options for the server', async () => {
+  const runtime = { exit: { status: 'succeeded' as const }, signal: new AbortController().signal, env: {} };
+  for (const command of leaves.filter((leaf) => leaf.name() !== 'help')) {
+    const words = formatCommandPath(command).split(' ').slice(1);
+    const own = await createProgram(runtime, ['--context', 'prod', '--on=web-1', ...words]);
+    expect(own.commands.map((each) => each.name())).toEqual([words[0]]);
+    expect(commandsOf(own).map(formatCommandPath)).toContain(formatCommandPath(command));
+  }
+  expect(commandsOf(await createProgram(runtime, ['node', 'ls'])).map(formatCommandPath)).toEqual([
+    'skep',
+    'skep node',
+    'skep node ls',
+  ]);
+});
+
 it('the help starts with five everyday commands', () => {
   const [, , section = ''] = helpOf(program).split('\n\n');
   expect(section).toMatch(/^Everyday commands:(\n {2}skep .+){5}$/);
@@ -116,12 +131,13 @@ it('the help starts with five everyday commands', () => {
 
 describe('a command that does not exist', () => {
   /** Builds the program as main.ts does, with only the group that the first word names. */
-  const printError = (line: string): string => {
+  const printError = async (line: string): Promise<string> => {
     const words = line.split(' ');
     const runtime = { exit: { status: 'succeeded' as const }, signal: new AbortController().signal, env: {} };
+    const own = await createProgram(runtime, words);
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     try {
-      expect(() => createProgram(runtime, words[0]).parse(words, { from: 'user' })).toThrow(/^error: /);
+      expect(() => own.parse(words, { from: 'user' })).toThrow(/^error: /);
       return write.mock.calls.map(([text]) => text).join('');
     } finally {
       write.mockRestore();
@@ -153,14 +169,14 @@ describe('a command that does not exist', () => {
     ['--cluster one status', 'skep problems'],
     ['undrain w1', 'skep node update --availability active NODE'],
     ['patch w1', 'skep maintenance roll NODE --graceful'],
-  ])('%s names %s, and nothing else', (line, command) =>
-    expect(printError(line).split('\n').slice(1)).toEqual([`Hint: Use ${command}`, '']),
+  ])('%s names %s, and nothing else', async (line, command) =>
+    expect((await printError(line)).split('\n').slice(1)).toEqual([`Hint: Use ${command}`, '']),
   );
 
-  it('is corrected by its spelling if nothing else fits', () => {
-    expect(printError('node promot')).toContain('(Did you mean promote?)\nHint: See skep node --help');
-    expect(printError('constructor')).toContain('Hint: See skep --help');
-    expect(printError('audit --nosuch')).toContain('Hint: See skep audit --help');
+  it('is corrected by its spelling if nothing else fits', async () => {
+    expect(await printError('node promot')).toContain('(Did you mean promote?)\nHint: See skep node --help');
+    expect(await printError('constructor')).toContain('Hint: See skep --help');
+    expect(await printError('audit --nosuch')).toContain('Hint: See skep audit --help');
   });
 
   it('gets the same suggestion from skep help', () =>

@@ -320,9 +320,9 @@ describe('the server’s messages', () => {
     ...(/^type Mutation \{\n(.*?)^\}/ms.exec(schema)?.[1]?.matchAll(/^ {2}(\w+)\(/gm) ?? []),
   ];
 
-  it('have a command for each mutation that has one', () => {
+  it('have a command for each mutation that has one', async () => {
     expect(mutations.map(([, name]) => name).toSorted()).toEqual(Object.keys(commandByMutation).toSorted());
-    const program = createProgram({
+    const program = await createProgram({
       exit: { status: 'succeeded' },
       signal: new AbortController().signal,
       env: {},

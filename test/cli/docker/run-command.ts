@@ -17,7 +17,10 @@ const splitShellWords = (line: string): string[] =>
 export const runSkep = async (line: string, env: NodeJS.ProcessEnv): Promise<CommandOutput> => {
   const args = ['node', 'skep', ...splitShellWords(line)];
   const outcome: ExitState = { status: 'succeeded' };
-  const program = createProgram({ exit: outcome, signal: new AbortController().signal, env }, args[2]);
+  const program = await createProgram(
+    { exit: outcome, signal: new AbortController().signal, env },
+    args.slice(2),
+  );
   const captured = { out: '', err: '' };
   const originalWrite = { out: process.stdout.write, err: process.stderr.write };
   process.stdout.write = (text) => {

@@ -5,7 +5,7 @@ import { createProgram } from '../../../cli/program.ts';
 import { findSubcommand } from '../../../cli/suggest-command.ts';
 
 const root = new URL('../../../', import.meta.url);
-const program = createProgram({
+const program = await createProgram({
   exit: { status: 'succeeded' },
   signal: new AbortController().signal,
   env: {},

@@ -15,7 +15,7 @@ import { renderSettings } from '../../../scripts/references/settings.ts';
 import { createProgram as createServerProgram } from '../../../server/commands.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
-const program = createProgram({
+const program = await createProgram({
   exit: { status: 'succeeded' },
   signal: new AbortController().signal,
   env: {},

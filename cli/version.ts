@@ -1,0 +1,4 @@
+// The version of `skep`.
+import packageFile from '../package.json' with { type: 'json' };
+
+export const { version } = packageFile;
