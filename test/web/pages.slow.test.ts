@@ -114,6 +114,7 @@ describe.skipIf(browserSkipReason)(
         ['/', null],
         [`/?cluster=${cluster}`, null, 'tr[data-id=shop]', '.health .bar', '[data-problem]'],
         ['/nodes', 'Nodes'],
+        [`/nodes?view=cards&cluster=${cluster}`, 'Nodes', '.waiting-tasks'],
         [`/nodes/${node.id}`, node.hostname, chart],
         [`/hosts/${ids[3]}`, at(system.members, 3).host.hostname],
         [`/services?cluster=${cluster}`, 'Services'],

@@ -137,7 +137,7 @@ describe.skipIf(browserSkipReason)(
       for (const text of ['TOKEN=hunter2-third', '8080:80', '53:53/udp', '64'])
         await page.getByRole('tabpanel').getByText(text, { exact: true }).waitFor();
       await goto('/services?tab=tasks');
-      await page.locator('[data-task="web.1"]').first().waitFor();
+      await page.locator('[data-node] [data-service=web]').first().waitFor();
       expect(signed.faults).toEqual([]);
     });
 

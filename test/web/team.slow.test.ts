@@ -68,7 +68,7 @@ describe.skipIf(browserSkipReason)(`a person who has only stacks${browserSkipRea
     ['/stacks/production/shop?tab=approvals', 'No approvals'],
     ['/deploy/production', 'Stack file'],
     ['/services', 'web'],
-    ['/services?tab=tasks', 'shop_web.1'],
+    ['/services?tab=tasks', '1 task on 1 node'],
     ['/services/production/shop_web', 'Created'],
     ['/services/production/shop_web?tab=logs', 'Pause'],
     ['/services/production/shop_web?tab=configuration', 'shop_default'],

@@ -43,7 +43,7 @@ const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) =>
   );
 };
 
-const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
+export const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
   const [role, setRole] = useState<Role>('WORKER');
   const action = createAction(
     useRequest(),

@@ -1,10 +1,11 @@
 // The columns of the list of nodes.
 import { Link } from 'wouter';
 import { ObservedState } from '../frame/staleness.tsx';
+import { plural } from '../ui/format.ts';
 import { State, UsageBar } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
-import { describeLabel, describeNodeRole, formatLabel, type NodeSummary } from './state.ts';
+import { describeLabel, describeNodeRole, formatLabel, listUserLabels, type NodeSummary } from './state.ts';
 import { getUrgencyRank, type MachineRow } from './use-machines.ts';
 
 const toRatio = (used: number | null | undefined, total: number | null | undefined): number =>
@@ -13,11 +14,13 @@ const toRatio = (used: number | null | undefined, total: number | null | undefin
 /** The number of label characters shown per row. The node's page shows all labels. */
 const maxLabelCharacters = 24;
 
-/** Shows the leading labels that fit in a row, and at least one. */
-const LeadingLabels = ({ labels }: { labels: NodeSummary['labels'] }) => {
+/** Shows the leading labels that fit in a row, and at least one. Pins are only counted, to leave them the room. */
+const LeadingLabels = ({ labels: allLabels }: { labels: NodeSummary['labels'] }) => {
+  const labels = listUserLabels({ labels: allLabels });
+  const pins = allLabels.filter((label) => !labels.includes(label));
   let characters = 0;
   const end = labels.findIndex((label) => {
-    characters += describeLabel(label).length;
+    characters += formatLabel(label).length;
     return characters > maxLabelCharacters;
   });
   const visible = end < 0 ? labels : labels.slice(0, Math.max(1, end));
@@ -25,10 +28,15 @@ const LeadingLabels = ({ labels }: { labels: NodeSummary['labels'] }) => {
     <span className="tags" title={labels.map(formatLabel).join('\n')}>
       {visible.map((label) => (
         <span key={label.key} className="tag">
-          {describeLabel(label)}
+          {formatLabel(label)}
         </span>
       ))}
       {visible.length < labels.length && <span className="quiet">+{labels.length - visible.length}</span>}
+      {pins.length > 0 && (
+        <span className="quiet small nowrap" title={pins.map(describeLabel).join('\n')}>
+          {plural(pins.length, 'pin')}
+        </span>
+      )}
     </span>
   );
 };

@@ -54,17 +54,21 @@ const NodeButtons = ({ node, isInMaintenance }: { node: NodeDetails; isInMainten
     openDialog((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />);
   useActionFromUrl(nodeActions, { isTargetLoaded: true, start: openAction });
   const toggleAction = node.availability === 'ACTIVE' ? 'drain' : 'activate';
+  // The next step for a dead node is that of its problem. Its menu still offers a maintenance.
+  const isResponding = node.health.state !== 'DOWN' && node.health.state !== 'UNKNOWN';
   return (
     <>
       {!isInMaintenance && (
         <>
-          <Button
-            variant="main"
-            disabledReason={checkPermission('maintenance:run')}
-            onClick={() => openDialog((close) => <NodeMaintenanceDialog node={node} onClose={close} />)}
-          >
-            Start maintenance
-          </Button>
+          {isResponding && (
+            <Button
+              variant="main"
+              disabledReason={checkPermission('maintenance:run')}
+              onClick={() => openDialog((close) => <NodeMaintenanceDialog node={node} onClose={close} />)}
+            >
+              Start maintenance
+            </Button>
+          )}
           <Button
             icon={toggleAction === 'activate' ? 'play' : undefined}
             disabledReason={checkPermission('node:availability')}

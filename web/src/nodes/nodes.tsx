@@ -1,6 +1,7 @@
 // The Nodes page. It lists a cluster's nodes and the hosts that are in no swarm. Several can be selected and
-// changed at once.
+// changed at once. A second view shows what runs where.
 
+import './nodes.css';
 import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
@@ -16,6 +17,7 @@ import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { Choice } from '../ui/field.tsx';
 import { type FilterGroup, useFilter } from '../ui/filter.tsx';
 import { plural } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
@@ -25,6 +27,7 @@ import { SelectionBar } from '../ui/selection.tsx';
 import { Table } from '../ui/table.tsx';
 import { useQueryParam } from '../ui/use-query-param.ts';
 import { columns, getSearchText } from './columns.tsx';
+import { JoinTokenMenu } from './join-token-menu.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
 import { getHosts, getNodes, isOutsideSwarm, type Machine } from './machine.ts';
 import { getWhatIfHref, useMachineMenu } from './machine-menu.tsx';
@@ -32,6 +35,12 @@ import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
 import type { NodeSummary } from './state.ts';
 import { getUrgencyRank, isManager, type MachineRow, useMachines } from './use-machines.ts';
+import { WhatRunsWhere } from './what-runs-where.tsx';
+
+const views = [
+  ['', 'Table'],
+  ['cards', 'What runs where'],
+] as const;
 
 const groups: readonly FilterGroup<MachineRow>[] = [
   { id: 'problems', title: 'Problems', includes: (row) => getUrgencyRank(row) < 2 },
@@ -122,7 +131,9 @@ const AllNodesMenu = () => {
 
 export default () => {
   const [group] = useQueryParam('show');
+  const [view, setView] = useQueryParam('view');
   const cluster = useCluster();
+  const showsCards = view === 'cards' && cluster !== null;
   const { isLoading } = useSituation();
   const { machines, errors, loading, reload } = useMachines(cluster?.id);
   const { filteredItems, filter } = useFilter({
@@ -132,7 +143,7 @@ export default () => {
     placeholder: 'Name, label, address or state',
   });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
-  const selectedMachines = machines.filter(({ id }) => selected.has(id));
+  const selectedMachines = machines.filter(({ id }) => !showsCards && selected.has(id));
   if (isLoading || (!cluster && machines.length === 0))
     return (
       <Page title="Nodes">
@@ -154,6 +165,7 @@ export default () => {
       actions={
         <>
           <AllNodesMenu />
+          {cluster && <JoinTokenMenu cluster={cluster} />}
           <AddHostButton />
           {(!cluster || group === 'free') && selectedMachines.length === 0 && (
             <JoinButton hosts={getHosts(machines).filter(isAvailableToJoin)} />
@@ -168,17 +180,26 @@ export default () => {
         <Loading what="nodes" />
       ) : (
         <>
-          {filter}
-          <Table
-            label="Nodes"
-            items={filteredItems}
-            columns={columns}
-            selected={selected}
-            onSelect={setSelected}
-            getRowLabel={({ name }) => name}
-            hasKeyboardNavigation
-            isDense
-          />
+          <div className="view-tools">
+            {filter}
+            {cluster && (
+              <Choice label="View" value={showsCards ? 'cards' : ''} choices={views} onChange={setView} />
+            )}
+          </div>
+          {showsCards ? (
+            <WhatRunsWhere clusterId={cluster.id} machines={machines} visibleMachines={filteredItems} />
+          ) : (
+            <Table
+              label="Nodes"
+              items={filteredItems}
+              columns={columns}
+              selected={selected}
+              onSelect={setSelected}
+              getRowLabel={({ name }) => name}
+              hasKeyboardNavigation
+              isDense
+            />
+          )}
         </>
       )}
       <SelectionBar count={selectedMachines.length} onClear={() => setSelected(new Set())}>

@@ -75,6 +75,10 @@ export const describeNodeRole = ({ role, observedRole, managerStatus, stale }: N
 export const formatLabel = ({ key, value }: { key: string; value: string }): string =>
   value === '' ? key : `${key}=${value}`;
 
+/** Leaves out the labels of pins. */
+export const listUserLabels = ({ labels }: Pick<NodeSummary, 'labels'>): NodeSummary['labels'] =>
+  labels.filter((label) => getPinnedNameOfLabel(label) === null);
+
 /** Skep's own label for a pin is shown by its meaning. */
 export const describeLabel = (label: { key: string; value: string }): string => {
   const service = getPinnedNameOfLabel(label);
