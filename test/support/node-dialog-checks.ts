@@ -3,7 +3,7 @@ import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 import { findViolations } from './browser.ts';
 
-const maxWords = 70;
+export const maxWords = 70;
 
 export const dialogViewport = { width: 1360, height: 900 };
 
@@ -18,7 +18,7 @@ export const expectMaintenanceWithoutRisk = async (dialog: Locator): Promise<voi
 };
 
 /** Counts the words on the screen: neither the folded ones, nor those for screen readers, nor the other choices of a list. */
-const countVisibleWords = (dialog: Locator): Promise<number> =>
+export const countVisibleWords = (dialog: Locator): Promise<number> =>
   dialog.evaluate((element: HTMLElement) => {
     const count = (text: string): number => text.split(/\s+/).filter((word) => /\w/.test(word)).length;
     const hidden = [...element.querySelectorAll<HTMLElement>('.sr, option:not(:checked)')]

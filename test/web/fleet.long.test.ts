@@ -132,7 +132,6 @@ describe.skipIf(browserSkipReason)(
         .getByRole('button', { name: /^Continue with/ })
         .first()
         .click();
-      await confirmAction(dialog, 'Continue', 'it is done');
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       await page.getByRole('button', { name: 'Stop', exact: true }).click();
       await confirmAction(dialog, 'Stop', 'not today');

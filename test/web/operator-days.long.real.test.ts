@@ -15,6 +15,7 @@ import {
   confirmAction,
   fillStackFile,
   getConsent,
+  openOptions,
   openPage,
 } from '../support/console-actions.ts';
 import { createEngineApi, type EngineApi } from '../support/engine-api.ts';
@@ -160,6 +161,7 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
       await openPage(page, 'Nodes');
       const dialog = await chooseAction(page, 'Maintenance and checks', 'Start maintenance');
       await dialog.getByRole('heading', { name: 'Start maintenance of 3 nodes?' }).waitFor();
+      await openOptions(dialog);
       expect(await dialog.getByRole('checkbox', { name: /^Graceful/ }).isChecked()).toBe(true);
       const { clusters } = await server.graphql('{ clusters { name } }');
       await dialog.getByLabel(/^Type .* to confirm/).fill(clusters[0].name);
@@ -178,7 +180,6 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
         expect(Spec.Availability).toBe('drain');
         expect(tasks.map(({ NodeID }) => NodeID === ID)).toEqual([false, false, false]);
         await next.click();
-        await confirmAction(dialog, 'Continue', `${hostname} is done`);
         await page.getByRole('button', { name: `Continue with ${hostname}` }).waitFor({ state: 'detached' });
         serviced.add(hostname);
       }

@@ -68,7 +68,6 @@ describe.skipIf(browserSkipReason)('the data of a service in the console', () =>
     expect(await getConsent(dialog).count()).toBe(0);
     await confirmAction(dialog, 'Start maintenance', 'new kernel');
     await lab.page.getByRole('button', { name: 'Continue', exact: true }).click();
-    await confirmAction(dialog, 'Continue', 'rebooted');
     await lab.page.getByText(`The maintenance of ${lab.home.hostname} is done`).waitFor();
     expect(new Set(await lab.listHostnames('shop_app')).size).toBe(2);
   });

@@ -10,6 +10,7 @@ import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
+import { ContinueButton } from './continue-button.tsx';
 import {
   cancelMaintenanceAction,
   continueMaintenanceAction,
@@ -29,8 +30,8 @@ const formatInstructions = ({ skipsDrain, causesOutage }: NodeProgress): string 
 const ProgressBanner = ({ operation: { id, targets, cluster }, node }: NodeMaintenance) => {
   const request = useRequest();
   const checkPermission = usePermission(wholeCluster(cluster?.id));
-  const renderButton = (action: Action, variant?: 'main') => (
-    <ActionButton action={action} variant={variant} disabledReason={checkPermission(action.permission)} />
+  const renderButton = (action: Action) => (
+    <ActionButton action={action} disabledReason={checkPermission(action.permission)} />
   );
   const [, stateText] = describeNodeProgress(node);
   return (
@@ -45,7 +46,13 @@ const ProgressBanner = ({ operation: { id, targets, cluster }, node }: NodeMaint
             <LinkButton href="/nodes/maintenance">Open maintenance</LinkButton>
           )}
           {node.phase === 'WORKLOAD' && renderButton(stopWaitingAction(request, id, node))}
-          {node.isWaiting && renderButton(continueMaintenanceAction(request, id, [node]), 'main')}
+          {node.isWaiting && (
+            <ContinueButton
+              action={continueMaintenanceAction(request, id, [node])}
+              variant="main"
+              disabledReason={checkPermission('maintenance:run')}
+            />
+          )}
         </>
       }
     >

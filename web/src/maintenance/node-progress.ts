@@ -2,7 +2,9 @@
 import { formatEngineVersions } from '../../../shared/engine-versions.ts';
 import type { MaintenancesQuery } from '../../generated/documents.ts';
 import { formatEnum } from '../ui/format.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import type { StateName } from '../ui/state.tsx';
+import { rewordStepDetail, toStepSentence } from './step-text.ts';
 
 export type MaintenanceOperation = MaintenancesQuery['operations']['edges'][number]['node'];
 
@@ -41,9 +43,10 @@ export type NodeProgress = {
 
 /** Returns the nodes in the order of the operation's targets, so nodes in progress keep their position. */
 export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOperation): NodeProgress[] => {
-  const describeLatestStep = (node: string | null) => {
-    const step = steps.findLast(({ target }) => target !== null && target === node);
-    return step ? [formatEnum(step.name), step.detail].filter(Boolean).join(': ') : null;
+  const latestSteps = new Map(steps.map((step) => [step.target, step]));
+  const describeLatestStep = (node: string | null, hostname: string): string | null => {
+    const detail = node === null ? null : latestSteps.get(node)?.detail;
+    return detail ? toStepSentence(detail, hostname) : null;
   };
   const statusByNode = new Map(maintenance?.nodes.map((status) => [status.id, status]));
   return targets.map(({ id, name, state, failure }) => {
@@ -61,15 +64,23 @@ export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOper
       causesOutage: status?.causesOutage ?? false,
       skipsDrain: status?.skipsDrain ?? false,
       engine: formatEngineVersions(status ?? {}),
-      detail: hasEnded ? null : describeLatestStep(id),
-      failure: failure?.message ?? null,
+      detail: hasEnded ? null : describeLatestStep(id, name),
+      failure: failure ? labelMessage('Cause', failure.title) : null,
     };
   });
 };
 
-/** Returns why the next node cannot start yet, or null if nothing blocks it. */
-export const getNextNodeWaitReason = ({ steps }: MaintenanceOperation): string | null =>
-  steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING')?.detail ?? null;
+/** Returns why the next node cannot start yet, or null if it only waits for the nodes in progress. */
+export const getNextNodeWaitReason = ({
+  steps,
+  targets,
+  maintenance,
+}: MaintenanceOperation): string | null => {
+  const inProgress = targets.filter(({ state }) => state === 'RUNNING').length;
+  if (maintenance && inProgress >= maintenance.maxUnavailable) return null;
+  const detail = steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING')?.detail;
+  return detail ? rewordStepDetail(detail) : null;
+};
 
 const phaseLabels: Readonly<Record<string, string>> = {
   DRAIN: 'Its tasks move away',

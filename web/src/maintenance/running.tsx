@@ -2,29 +2,23 @@
 import { Link } from 'wouter';
 import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { ActionButton } from '../actions/action-button.tsx';
+import { StalenessProvider } from '../frame/staleness.tsx';
 import { useRequest } from '../live/live.tsx';
 import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { plural } from '../ui/format.ts';
 import { Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
-import { State } from '../ui/state.tsx';
-import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
+import { ContinueButton } from './continue-button.tsx';
 import {
   cancelMaintenanceAction,
   continueMaintenanceAction,
   pauseMaintenanceAction,
   resumeMaintenanceAction,
-  stopWaitingAction,
 } from './maintenance-actions.ts';
-import {
-  describeNodeProgress,
-  getNextNodeWaitReason,
-  getNodeProgress,
-  type MaintenanceOperation,
-  type NodeProgress,
-} from './node-progress.ts';
+import { MaintenanceCards } from './maintenance-cards.tsx';
+import { getNextNodeWaitReason, getNodeProgress, type MaintenanceOperation } from './node-progress.ts';
 
 export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperation }) => {
   const request = useRequest();
@@ -35,46 +29,6 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
   const waiting = nodes.filter(({ isWaiting }) => isWaiting);
   const waitReason = getNextNodeWaitReason(operation);
   const isPaused = maintenance?.pausedBy != null;
-  const columns: readonly Column<NodeProgress>[] = [
-    { title: 'Node', cell: ({ id: node, name }) => <Link href={`/nodes/${node}`}>{name}</Link> },
-    {
-      title: 'State',
-      cell: (node) => {
-        const [is, text] = describeNodeProgress(node);
-        return (
-          <span data-phase={node.phase}>
-            <State is={is}>{text}</State>
-          </span>
-        );
-      },
-    },
-    { title: 'Engine', cell: ({ engine }) => <span className="quiet">{engine}</span>, breakpoint: 'm' },
-    {
-      title: 'Latest step',
-      cell: ({ failure, detail }) => <span className="quiet">{failure ?? detail}</span>,
-      breakpoint: 'm',
-    },
-    {
-      title: '',
-      cell: (node) =>
-        node.phase === 'WORKLOAD' && node.state === 'RUNNING' ? (
-          <ActionButton
-            action={stopWaitingAction(request, id, node)}
-            label={`Stop waiting for the services of ${node.name}`}
-            disabledReason={permissionError}
-          />
-        ) : (
-          node.isWaiting && (
-            <ActionButton
-              action={continueMaintenanceAction(request, id, [node])}
-              label={`Continue with ${node.name}`}
-              disabledReason={permissionError}
-            />
-          )
-        ),
-      isNumber: true,
-    },
-  ];
   return (
     <Section
       title={cluster?.name ?? 'Maintenance'}
@@ -90,13 +44,13 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
             disabledReason={checkPermission('operation:cancel')}
           />
           {waiting.length > 1 && (
-            <ActionButton
+            <ContinueButton
               action={continueMaintenanceAction(request, id, waiting)}
               variant="main"
               disabledReason={permissionError}
             >
               Continue with {waiting.length}
-            </ActionButton>
+            </ContinueButton>
           )}
         </span>
       }
@@ -111,7 +65,11 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
           : waitReason && `The next node waits: ${waitReason}.`}{' '}
         <Link href={`/activity/${id}`}>All steps</Link>
       </p>
-      <Table label="Nodes" items={nodes} columns={columns} />
+      {cluster && (
+        <StalenessProvider clusterId={cluster.id}>
+          <MaintenanceCards operationId={id} clusterId={cluster.id} nodes={nodes} />
+        </StalenessProvider>
+      )}
     </Section>
   );
 };

@@ -1,7 +1,7 @@
 // The dialog that starts a rolling maintenance: which nodes, how many at once, and what a drained node waits
 // for.
 import '../style/form.css';
-import { useState } from 'react';
+import { Fragment, type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
 import {
   MaintenanceHooksDocument,
@@ -11,12 +11,15 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { RemedyProps } from '../actions/remedy-button.tsx';
+import { useOnOperationEnd } from '../actions/use-on-operation-end.ts';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { parseLabels } from '../hosts/join-options.ts';
 import { useLiveList, useLiveQuery, useRequest } from '../live/live.tsx';
 import { Checkbox, Choice, FoldedFields, TextField } from '../ui/field.tsx';
 import { formatNames, plural } from '../ui/format.ts';
 import { CheckboxList, SelectField } from '../ui/list-fields.tsx';
+import { FoldedDryRun, withBriefDryRun } from './brief-dry-run.tsx';
 import { emptyLoadBalancerDraft, LoadBalancerFields, toLoadBalancerInput } from './load-balancer-fields.tsx';
 
 const proceedLabels: Readonly<Record<ProceedOn, string>> = {
@@ -67,6 +70,10 @@ export const StartMaintenanceDialog = ({
   const [rebalance, setRebalance] = useState(false);
   const [managersFirst, setManagersFirst] = useState(false);
   const [loadBalancer, setLoadBalancer] = useState(emptyLoadBalancerDraft);
+  const [remedyDialog, setRemedyDialog] = useState<ReactNode>(null);
+  /** Each remedy that has ended repeats the dry run. */
+  const [remedyCount, setRemedyCount] = useState(0);
+  const remedy = useOnOperationEnd(() => setRemedyCount((count) => count + 1));
   const { data } = useLiveQuery(MaintenanceHooksDocument, {}, { topics: [] });
   const { items: nodes = [] } = useLiveList(
     MaintenanceNodesDocument,
@@ -118,17 +125,79 @@ export const StartMaintenanceDialog = ({
     {
       title: 'Start maintenance',
       subject: matchingNodes.length > 0 ? `of ${plural(matchingNodes.length, 'node')}` : '',
-      meaning:
-        'Skep drains a few nodes at a time, waits while you work on them, activates them again, and waits for their services.',
+      meaning: `Skep drains each node and ${proceed === 'GO_AHEAD' ? 'waits for you' : 'activates it again'}.`,
       confirm: name,
     },
   );
   const isComplete =
     matchingNodes.length > 0 &&
     [maxUnavailable, drainMinutes, backMinutes, workloadMinutes].every((item) => Number(item) >= 1);
+  const options = {
+    summary: `Options: ${maxUnavailable || 1} at a time`,
+    fields: (
+      <>
+        <Checkbox
+          label="Graceful"
+          text="Moves tasks by each service’s update policy first. Services with local data stop and return with their node."
+          isOn={graceful}
+          onChange={setGraceful}
+        />
+        <Checkbox
+          label="Rebalance at the end"
+          text="Spreads uneven services again, with one extra replica at a time."
+          isOn={rebalance}
+          onChange={setRebalance}
+        />
+        <Checkbox
+          label="Managers first"
+          text="Choose this for an upgrade of Docker Engine. Otherwise workers come first, and the leader last."
+          isOn={managersFirst}
+          onChange={setManagersFirst}
+        />
+        <SelectField
+          label="A drained node waits"
+          value={proceed}
+          choices={Object.entries(proceedLabels).filter(([value]) => value !== 'HOOK' || hooks.length > 0)}
+          onChange={setProceed}
+        />
+        {proceed === 'HOOK' && hooks.length > 1 && (
+          <SelectField label="Hook" value={hook} choices={hooks} onChange={setHook} />
+        )}
+        <TextField
+          label="At the same time"
+          hint="Counts all nodes that take no tasks."
+          type="number"
+          min={1}
+          max={100}
+          value={maxUnavailable}
+          onChange={setMaxUnavailable}
+          required
+        />
+        <FoldedFields summary="Load balancer">
+          <LoadBalancerFields draft={loadBalancer} onChange={setLoadBalancer} />
+        </FoldedFields>
+        <FoldedFields summary="Time limits">
+          <MinutesField label="Minutes to drain a node" value={drainMinutes} onChange={setDrainMinutes} />
+          <MinutesField label="Minutes to come back" value={backMinutes} onChange={setBackMinutes} />
+          <MinutesField
+            label="Minutes for its services to recover"
+            value={workloadMinutes}
+            onChange={setWorkloadMinutes}
+          />
+        </FoldedFields>
+      </>
+    ),
+  };
+  if (remedyDialog) return <Fragment key="remedy">{remedyDialog}</Fragment>;
+  const remedyProps: RemedyProps = {
+    openDialog: (render) => setRemedyDialog(render(() => setRemedyDialog(null))),
+    onStart: remedy.watch,
+  };
   return (
     <ActionDialog
-      action={action}
+      action={withBriefDryRun({ ...action, key: `${action.key} ${remedyCount}` })}
+      options={options}
+      renderNotice={(brief) => <FoldedDryRun brief={brief} remedyProps={remedyProps} />}
       isComplete={isComplete}
       onStart={() => navigate('/nodes/maintenance')}
       onClose={onClose}
@@ -155,64 +224,17 @@ export const StartMaintenanceDialog = ({
           />
         </fieldset>
       )}
-      <p role="status" className="quiet">
-        {matchingNodes.length === 0
-          ? 'No node fits.'
-          : `${formatNames(
-              matchingNodes.map(({ hostname }) => hostname),
-              'node',
-              6,
-            )}.`}
-      </p>
-      <Checkbox
-        label="Graceful"
-        text="Moves tasks by each service’s update policy first. Services with local data stop and return with their node."
-        isOn={graceful}
-        onChange={setGraceful}
-      />
-      <Checkbox
-        label="Rebalance at the end"
-        text="Spreads uneven services again, with one extra replica at a time."
-        isOn={rebalance}
-        onChange={setRebalance}
-      />
-      <Checkbox
-        label="Managers first"
-        text="Choose this for an upgrade of Docker Engine. Otherwise workers come first, and the leader last."
-        isOn={managersFirst}
-        onChange={setManagersFirst}
-      />
-      <SelectField
-        label="A drained node waits"
-        value={proceed}
-        choices={Object.entries(proceedLabels).filter(([value]) => value !== 'HOOK' || hooks.length > 0)}
-        onChange={setProceed}
-      />
-      {proceed === 'HOOK' && hooks.length > 1 && (
-        <SelectField label="Hook" value={hook} choices={hooks} onChange={setHook} />
+      {(selection === 'LABELS' || matchingNodes.length === 0) && (
+        <p role="status" className="quiet">
+          {matchingNodes.length === 0
+            ? 'No node fits.'
+            : `${formatNames(
+                matchingNodes.map(({ hostname }) => hostname),
+                'node',
+                6,
+              )}.`}
+        </p>
       )}
-      <TextField
-        label="At the same time"
-        hint="Counts all nodes that take no tasks."
-        type="number"
-        min={1}
-        max={100}
-        value={maxUnavailable}
-        onChange={setMaxUnavailable}
-        required
-      />
-      <FoldedFields summary="Load balancer">
-        <LoadBalancerFields draft={loadBalancer} onChange={setLoadBalancer} />
-      </FoldedFields>
-      <FoldedFields summary="Time limits">
-        <MinutesField label="Minutes to drain a node" value={drainMinutes} onChange={setDrainMinutes} />
-        <MinutesField label="Minutes to come back" value={backMinutes} onChange={setBackMinutes} />
-        <MinutesField
-          label="Minutes for its services to recover"
-          value={workloadMinutes}
-          onChange={setWorkloadMinutes}
-        />
-      </FoldedFields>
     </ActionDialog>
   );
 };
