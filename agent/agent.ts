@@ -6,6 +6,7 @@ import { createClockFromSpec } from '../shared/fast-clock.ts';
 import { createCommands } from './commands/commands.ts';
 import { createExecute } from './commands/executors.ts';
 import { openJournal } from './commands/journal.ts';
+import type { ProbeListener } from './commands/probe-listen.ts';
 import { createServiceRules } from './commands/service-rules.ts';
 import type { AgentConfig } from './config.ts';
 import { createEngine } from './engine/engine.ts';
@@ -28,6 +29,7 @@ import { createHostObserver } from './observe/observe.ts';
 import { createOverlayObserver } from './observe/overlay.ts';
 import { createReporter } from './observe/report.ts';
 import { createReadUsage } from './observe/usage.ts';
+import type { Statfs } from './observe/usage-disks.ts';
 import { createUsageReporter } from './observe/usage-report.ts';
 import { watchEvents } from './observe/watch.ts';
 import { createChannels } from './streams/channels.ts';
@@ -62,6 +64,8 @@ export async function startAgent({
   clock = createClockFromSpec(config.clockSpeed, log),
   lastRead = createNodeCache(),
   network = systemNetwork,
+  probeListener,
+  statfs,
 }: {
   config: AgentConfig;
   version: string;
@@ -70,6 +74,8 @@ export async function startAgent({
   clock?: Clock;
   lastRead?: NodeCache;
   network?: HostNetwork;
+  probeListener?: ProbeListener;
+  statfs?: Statfs;
 }): Promise<Agent> {
   const lock = await lockFolder(config.stateFolder);
   const identity = openIdentity(config.stateFolder);
@@ -110,7 +116,7 @@ export async function startAgent({
   });
   const reporter = createReporter({ observe, clock, log });
   const usageReporter = createUsageReporter({
-    read: createReadUsage({ engine, hostRoot: config.hostRoot }),
+    read: createReadUsage({ engine, hostRoot: config.hostRoot, statfs }),
     clock,
     log,
   });
@@ -128,6 +134,7 @@ export async function startAgent({
       clock,
       volumeDeps,
       network,
+      probeListener,
     }),
     allow: config.allow,
     traced: engineTrace.trace,

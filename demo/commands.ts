@@ -1,6 +1,6 @@
-// Builds the commands that the user can paste into another terminal: `skep`, and calls of the same API with
-// curl.
-import { writeFileSync } from 'node:fs';
+// Builds the commands that the user can paste into another terminal: Skep's programs, and calls of the same API
+// with curl.
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { DemoSystem } from './system.ts';
 
@@ -40,7 +40,7 @@ export const createDemoCommands = (
 ): DemoCommand[] => {
   const literal = JSON.stringify;
   const [first] = hosts;
-  const name = hosts.at(-1)?.machine.hostname ?? '';
+  const name = first?.machine.hostname ?? '';
   const documents =
     cluster === null
       ? [
@@ -78,24 +78,45 @@ export const createDemoCommands = (
   }));
 };
 
-const cliPath = resolve(import.meta.dirname, '../dist/skep-launcher.cjs');
+const checkout = resolve(import.meta.dirname, '..');
 
 /**
- * Writes a script that runs this checkout's `skep` against the demo, so that the user's own contexts are not
+ * Writes the commands `skep`, `skep-server` and `demo-power` for this demo, so that the user's own contexts are not
  * changed.
  * @param dir the demo's data folder.
  * @param cluster the default cluster. With --keep, the server also has the clusters of earlier demos.
- * @returns the shell command that defines the script as the alias `skep`.
+ * @returns the shell command that puts them on the PATH.
  */
-export const writeSkepScript = ({ url }: DemoSystem, dir: string, cluster: string | null): string => {
-  const path = join(dir, 'skep.sh');
-  const settings = Object.entries({
-    SKEP_SERVER: url,
-    SKEP_KEY_FILE: join(dir, 'admin-key'),
-    SKEP_CLUSTER: cluster ?? '',
-  })
-    .map(([name, value]) => `${name}=${quote(value)}`)
-    .join(' ');
-  writeFileSync(path, `unset SKEP_KEY\n${settings} exec ${quote(process.execPath)} ${quote(cliPath)} "$@"\n`);
-  return `alias skep=${quote(`sh ${quote(path)}`)}`;
+export const writeCommandScripts = ({
+  url,
+  dir,
+  cluster,
+  powerSocket,
+}: {
+  url: string;
+  dir: string;
+  cluster: string | null;
+  powerSocket: string;
+}): string => {
+  const binDir = join(dir, 'bin');
+  mkdirSync(binDir, { recursive: true });
+  const writeScript = (
+    name: string,
+    env: Record<string, string>,
+    program: string,
+    ...args: string[]
+  ): void => {
+    const exports = Object.entries(env).map(([key, value]) => `export ${key}=${quote(value)}\n`);
+    const command = [process.execPath, join(checkout, program), ...args].map(quote).join(' ');
+    const script = `#!/bin/sh\nunset SKEP_KEY\n${exports.join('')}exec ${command} "$@"\n`;
+    writeFileSync(join(binDir, name), script, { mode: 0o755 });
+  };
+  writeScript(
+    'skep',
+    { SKEP_SERVER: url, SKEP_KEY_FILE: join(dir, 'admin-key'), SKEP_CLUSTER: cluster ?? '' },
+    'dist/skep-launcher.cjs',
+  );
+  writeScript('skep-server', { SKEP_DATA_DIR: join(dir, 'data') }, 'dist/server.cjs');
+  writeScript('demo-power', {}, 'demo/power-command.mjs', powerSocket);
+  return `export PATH=${quote(binDir)}:"$PATH"`;
 };

@@ -43,6 +43,7 @@ export const startDemoMachines = async ({
     const machines = await start({ kind: 'simulated', version: toSimulatedVersion(stableVersion) });
     // The tutorial moves a volume that a task has created.
     machines.world?.createTaskVolumes();
+    machines.world?.publishAllImages();
     return machines;
   };
   const reason = findRealEngineBlocker();

@@ -1,5 +1,5 @@
-// Implements `npm run demo`: starts three machines, creates and manages a swarm through the API, and leaves
-// everything running until Ctrl-C.
+// Implements `npm run demo`: starts four machines, creates and manages a swarm of three through the API, and
+// leaves everything running until Ctrl-C.
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { startDashboard } from '../lab/dashboard.ts';
@@ -7,12 +7,14 @@ import { createLifetime, type Lifetime } from '../lab/lifetime.ts';
 import { reservePort } from '../lab/processes.ts';
 import { stopOnSignals } from '../lab/stop-on-signals.ts';
 import { createDemoAccount } from './account.ts';
+import { exitWithParentEnv } from './child-process.ts';
 import { claimDemo } from './claim.ts';
-import { createDemoCommands, writeSkepScript } from './commands.ts';
+import { createDemoCommands, writeCommandScripts } from './commands.ts';
 import { type DemoOptions, parseDemoOptions, usage } from './options.ts';
 import { choosePort } from './port.ts';
+import { servePowerRequests } from './power.ts';
 import { runScenario } from './scenario.ts';
-import { type DemoSystem, exitWithParentEnv, startDemoSystem } from './system.ts';
+import { type DemoSystem, startDemoSystem } from './system.ts';
 
 const checkout = resolve(import.meta.dirname, '..');
 const dataDir = resolve(process.env.SKEP_DEMO_DATA || join(checkout, 'data'));
@@ -45,13 +47,34 @@ const writeDemoJson = ({ url, console, adminKey, engines, hosts }: DemoSystem): 
   renameSync(tempPath, demoJsonPath);
 };
 
-const printNextSteps = async (
-  system: DemoSystem,
-  dir: string,
-  cluster: string | null,
-  cursor: string,
-  dashboardUrl: string,
-): Promise<void> => {
+const formatSuggestions = ({ hosts }: DemoSystem, isIdle: boolean): string[] => {
+  const names = hosts.map(({ machine }) => machine.hostname);
+  const swarmSuggestions = [
+    ['skep problems', 'find out why the service shop has no tasks'],
+    [`skep swarm join --host ${names.at(-1)}`, 'join the spare host'],
+  ];
+  return [
+    ...(isIdle ? [['skep host ls', 'list the hosts']] : swarmSuggestions),
+    [`demo-power off ${names.at(isIdle ? -1 : -2)}`, 'switch a machine off, or on again'],
+    ['skep-server sign-in-link', 'print a new link to the console'],
+  ].map(([command = '', description]) => `  ${command.padEnd(30)} ${description}`);
+};
+
+const printNextSteps = async ({
+  system,
+  dir,
+  cluster,
+  cursor,
+  dashboardUrl,
+  powerSocket,
+}: {
+  system: DemoSystem;
+  dir: string;
+  cluster: string | null;
+  cursor: string;
+  dashboardUrl: string;
+  powerSocket: string;
+}): Promise<void> => {
   const { name, password } = await createDemoAccount(system.request);
   const { createSignInLink } = await system.request(
     'mutation { createSignInLink(input: { reason: "the demo invites" }) { link } }',
@@ -68,11 +91,10 @@ const printNextSteps = async (
     `Example dashboard: ${dashboardUrl} (name: ${name}, password: ${password})`,
     'Console (the link works once, for five minutes):',
     `  ${createSignInLink.link}`,
-    cluster === null
-      ? 'Next, in another terminal:'
-      : 'The service shop has no tasks. Find out why, in another terminal:',
-    `  ${writeSkepScript(system, dir, cluster)}`,
-    cluster === null ? '  skep host ls' : '  skep problems',
+    'For commands, run this in another terminal:',
+    `  ${writeCommandScripts({ url: system.url, dir, cluster, powerSocket })}`,
+    'Then try:',
+    ...formatSuggestions(system, cluster === null),
   ];
   // A single write ensures that a script waiting for "Ready." also receives the lines that follow it.
   print(lines.join('\n'));
@@ -95,7 +117,8 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
   const dashboardUrl = `http://localhost:${dashboardPort}/`;
   const system = await startDemoSystem({
     dir,
-    count: options.hosts,
+    // The last host is the spare one.
+    count: options.idle ? options.hosts : options.hosts + 1,
     port,
     dashboardUrl,
     lifetime,
@@ -106,11 +129,16 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
     () => startDashboard({ serverUrl: system.console, port: dashboardPort, env: exitWithParentEnv }),
     ({ stop }) => stop(),
   );
+  const powerSocket = join(system.socketFolder, 'power.sock');
+  await lifetime.manage(
+    () => servePowerRequests(powerSocket, system.hosts),
+    (close) => close(),
+  );
   writeDemoJson(system);
   print(`running until Ctrl-C; admin key: ${toDisplayPath(demoJsonPath)}; logs: ${toDisplayPath(dir)}\n`);
   const { eventCursor } = await system.request('{ eventCursor }');
   const cluster = options.idle ? null : await runScenario(system, print);
-  await printNextSteps(system, dir, cluster, eventCursor, dashboardUrl);
+  await printNextSteps({ system, dir, cluster, cursor: eventCursor, dashboardUrl, powerSocket });
 };
 
 const main = async (): Promise<void> => {

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 
 export const usage = `npm run demo -- [options]: create and manage a demo swarm on this machine.
 
-  --hosts N     number of hosts, 1 to 50; default 3
+  --hosts N     number of hosts, 1 to 50; default 3. A swarm gets one spare host in addition
   --idle        start the hosts, but do not create a swarm
   --port PORT   server port; default 4000, or a free port if 4000 is in use
   --keep        keep the data of the previous demo (data/demo); by default each demo starts empty

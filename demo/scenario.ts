@@ -1,7 +1,8 @@
 // Runs the demo's scenario through the API. Each step prints one line.
 import { setTimeout as delay } from 'node:timers/promises';
-import type { GraphQLRequester } from '../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../lab/client.ts';
 import { printSummary } from './report.ts';
+import { formatStackFile, stackName, writeSimulatedData } from './stack.ts';
 import type { DemoHost, DemoSystem } from './system.ts';
 
 const operationFields = 'state failure { code message } guards { guard } cluster { id }';
@@ -26,10 +27,10 @@ const toLiteral = (value: string | readonly string[]): string => JSON.stringify(
 const shopScript =
   "trap 'exit 0' TERM; echo the shop is open; while :; do sleep 1; echo an order shipped; done";
 
-const webScript = "trap 'exit 0' TERM; sleep 86400 & wait";
+/** The user who drains a node, so that the history has more than one name. */
+const colleague = 'maria';
 
 const createStepRunner = (request: GraphQLRequester, print: (line: string) => void): RunStep => {
-  let count = 0;
   return async (title, field, expected = 'SUCCEEDED') => {
     const startedAt = performance.now();
     const response = await request<{ operation: Operation }>(
@@ -42,68 +43,65 @@ const createStepRunner = (request: GraphQLRequester, print: (line: string) => vo
       state === 'REFUSED'
         ? `refused: ${guards.map(({ guard }) => guard).join(', ')}`
         : `${((performance.now() - startedAt) / 1_000).toFixed(1)} s`;
-    count += 1;
-    print(`${String(count).padStart(2)}. ${title} (${outcome})`);
+    print(`${title} (${outcome})`);
     return response.operation;
   };
 };
 
-const formSwarm = async (step: RunStep, hosts: readonly DemoHost[], name: string): Promise<string> => {
-  const [first, ...others] = hosts;
-  if (!first) throw new Error('a swarm needs a host');
+const createSwarm = async (step: RunStep, { id, machine }: DemoHost, name: string): Promise<string> => {
   const { cluster } = await step(
-    `Create a swarm on ${first.machine.hostname}, with full protection`,
-    `initCluster(input: { host: ${toLiteral(first.id)}, name: ${toLiteral(name)}, advertiseAddr: ${toLiteral(first.machine.address)}, protection: FULL, reason: "the demo begins" })`,
+    `Create a swarm on ${machine.hostname}, with full protection`,
+    `initCluster(input: { host: ${toLiteral(id)}, name: ${toLiteral(name)}, advertiseAddr: ${toLiteral(machine.address)}, protection: FULL, reason: "the demo begins" })`,
   );
   if (!cluster) throw new Error('the new cluster has no id');
-  if (others.length > 0) {
-    const hostInputs = others.map(({ id }) => `{ host: ${toLiteral(id)} }`).join(', ');
-    await step(
-      `Join ${others.map(({ machine }) => machine.hostname).join(', ')} without copying a join token`,
-      `joinHosts(input: { cluster: ${toLiteral(cluster.id)}, hosts: [${hostInputs}], role: WORKER, waitSeconds: 120, reason: "more machines" })`,
-    );
-  }
   return cluster.id;
 };
 
-const manageNodes = async (step: RunStep, names: readonly string[], cluster: string): Promise<void> => {
+const formatDeployField = (cluster: string, webReplicas: number, reason: string): string =>
+  `deployStack(input: { cluster: ${toLiteral(cluster)}, stack: ${toLiteral(stackName)}, files: [{ name: "${stackName}.yaml", content: ${toLiteral(formatStackFile(webReplicas))} }], resolveImage: NEVER, waitSeconds: 120, reason: ${toLiteral(reason)} })`;
+
+const joinHosts = (step: RunStep, hosts: readonly DemoHost[], cluster: string): Promise<Operation> =>
+  step(
+    `Join ${hosts.map(({ machine }) => machine.hostname).join(', ')} without copying a join token`,
+    `joinHosts(input: { cluster: ${toLiteral(cluster)}, hosts: [${hosts.map(({ id }) => `{ host: ${toLiteral(id)} }`).join(', ')}], role: WORKER, waitSeconds: 120, reason: "more machines" })`,
+  );
+
+const promoteNodes = async (step: RunStep, names: readonly string[], cluster: string): Promise<void> => {
   const inCluster = `cluster: ${toLiteral(cluster)}`;
-  if (names.length >= 3) {
-    const promoted = names.slice(1, 3);
-    await step(
-      `Promote ${promoted.join(', ')}, so that one manager can fail`,
-      `promoteNodes(input: { ${inCluster}, nodes: ${toLiteral(promoted)}, waitSeconds: 120, reason: "tolerate the loss of a manager" })`,
-    );
-    await step(
-      `Try to demote ${promoted[0]}`,
-      `demoteNodes(input: { ${inCluster}, nodes: ${toLiteral(promoted.slice(0, 1))}, reason: "do we need three?" })`,
-      'REFUSED',
-    );
-  }
-  if (names.length >= 2) {
-    const last = names.at(-1) ?? '';
-    await step(
-      `Drain ${last} gracefully: its task of the service web stops once another runs`,
-      `drainNodes(input: { ${inCluster}, nodes: ${toLiteral([last])}, graceful: true, waitSeconds: 120, reason: "a new kernel" })`,
-    );
-    await step(
-      `Activate ${last} again`,
-      `setNodeAvailability(input: { ${inCluster}, nodes: ${toLiteral([last])}, availability: ACTIVE, reason: "the new kernel runs" })`,
-    );
-  }
+  await step(
+    `Promote ${names.join(', ')}, so that one manager can fail`,
+    `promoteNodes(input: { ${inCluster}, nodes: ${toLiteral(names)}, waitSeconds: 120, reason: "tolerate the loss of a manager" })`,
+  );
+  await step(
+    `Try to demote ${names[0]}`,
+    `demoteNodes(input: { ${inCluster}, nodes: ${toLiteral(names.slice(0, 1))}, reason: "do we need three?" })`,
+    'REFUSED',
+  );
 };
 
-/** Gives the drain a task to move. */
-const createWeb = (step: RunStep, replicas: number, cluster: string): Promise<Operation> =>
+const createColleagueRequester = async ({ request, url }: DemoSystem): Promise<GraphQLRequester> => {
+  const { createApiKey } = await request(
+    'mutation($name: String!) { createApiKey(input: { name: $name, role: OPERATOR, reason: "a colleague joins" }) { key } }',
+    { name: colleague },
+  );
+  return createRequester(() => url, createApiKey.key);
+};
+
+const drainNode = (step: RunStep, node: string, cluster: string): Promise<Operation> =>
   step(
-    'Run the service web',
-    `createService(input: { cluster: ${toLiteral(cluster)}, name: "web", image: "bb:1", command: ${toLiteral(['sh', '-c', webScript])}, replicas: ${replicas}, endpointMode: DNSRR, updateConfig: { order: START_FIRST, monitorSeconds: 1 }, waitSeconds: 120, reason: "the site opens" })`,
+    `Drain ${node} gracefully, as a colleague`,
+    `drainNodes(input: { cluster: ${toLiteral(cluster)}, nodes: ${toLiteral([node])}, graceful: true, waitSeconds: 120, reason: "a new kernel" })`,
   );
 
 /** Breaks one thing, for the user to find and fix. */
-const createProblem = async (step: RunStep, node: string, cluster: string): Promise<void> => {
+const createProblem = async (
+  step: RunStep,
+  silentStep: RunStep,
+  node: string,
+  cluster: string,
+): Promise<void> => {
   const inCluster = `cluster: ${toLiteral(cluster)}`;
-  await step(
+  await silentStep(
     `Label ${node} with zone=b and ssd=yes`,
     `updateNodeLabels(input: { ${inCluster}, nodes: ${toLiteral([node])}, set: [{ key: "zone", value: "b" }, { key: "ssd", value: "yes" }], reason: "it has the fast disks" })`,
   );
@@ -137,26 +135,41 @@ const findFreeName = async (request: GraphQLRequester): Promise<string> => {
 };
 
 /**
- * Creates a swarm of all hosts and manages it.
+ * Creates a swarm of all hosts but the last, and manages it.
  * @returns the id of the cluster.
  * @throws Error if a step has an unexpected outcome.
  */
-export const runScenario = async (
-  { request, hosts }: DemoSystem,
-  print: (line: string) => void,
-): Promise<string> => {
-  const step = createStepRunner(request, print);
-  const names = hosts.map(({ machine }) => machine.hostname);
-  const cluster = await formSwarm(step, hosts, await findFreeName(request));
-  // This step prints nothing, so that the output fits on one screen.
-  if (names.length >= 2)
-    await createWeb(
-      createStepRunner(request, () => undefined),
-      names.length,
+export const runScenario = async (system: DemoSystem, print: (line: string) => void): Promise<string> => {
+  const { request } = system;
+  const members = system.hosts.slice(0, -1);
+  const [first, ...others] = members;
+  if (!first) throw new Error('a swarm needs a host');
+  const names = members.map(({ machine }) => machine.hostname);
+  let stepCount = 0;
+  const printStep = (line: string): void => print(`${String(++stepCount).padStart(2)}. ${line}`);
+  const step = createStepRunner(request, printStep);
+  // These steps print nothing, so that the output fits on one screen.
+  const silentStep = createStepRunner(request, () => undefined);
+
+  const cluster = await createSwarm(step, first, await findFreeName(request));
+  // The stack is deployed before other nodes join, so that its database is always on the first node.
+  await step(
+    `Deploy the stack ${stackName}, whose database keeps its data on ${first.machine.hostname}`,
+    formatDeployField(cluster, 1, 'the blog opens'),
+  );
+  writeSimulatedData(system);
+  if (others.length > 0) {
+    await joinHosts(step, others, cluster);
+    await silentStep('Scale the stack', formatDeployField(cluster, names.length + 1, 'more readers'));
+  }
+  if (names.length >= 3) await promoteNodes(step, names.slice(1, 3), cluster);
+  await createProblem(step, silentStep, names.at(-1) ?? '', cluster);
+  if (names.length >= 3)
+    await drainNode(
+      createStepRunner(await createColleagueRequester(system), printStep),
+      names[1] ?? '',
       cluster,
     );
-  await manageNodes(step, names, cluster);
-  await createProblem(step, names.at(-1) ?? '', cluster);
   await waitForProblem(request);
   await printSummary(request, cluster, print);
   return cluster;

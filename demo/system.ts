@@ -6,11 +6,13 @@ import { createRequester, type GraphQLRequester } from '../lab/client.ts';
 import type { LabHost } from '../lab/host.ts';
 import type { Lifetime } from '../lab/lifetime.ts';
 import type { Machines } from '../lab/machines.ts';
-import { type AgentProcess, startAgent, startServer } from '../lab/processes.ts';
+import { startServer } from '../lab/processes.ts';
+import { createProcessAgentStarter, createSimulatedAgentStarter, type DemoAgent } from './agents.ts';
+import { exitWithParentEnv, stopProcess } from './child-process.ts';
 import { startDemoMachines } from './machines.ts';
 
 /** A machine of the demo and its host id in Skep. */
-export type DemoHost = { id: string; machine: LabHost };
+export type DemoHost = { id: string; machine: LabHost; agent: DemoAgent };
 
 /** The running demo. */
 export type DemoSystem = {
@@ -19,29 +21,11 @@ export type DemoSystem = {
   console: string;
   adminKey: string;
   engines: Machines['kind'];
+  world: Machines['world'];
   hosts: readonly DemoHost[];
+  /** A folder for Unix sockets, which is removed with the machines. */
+  socketFolder: string;
   request: GraphQLRequester;
-};
-
-const exitWithParentUrl = new URL('../lab/end-with-parent.mjs', import.meta.url).href;
-/** Makes a child process exit even if the demo is killed. */
-export const exitWithParentEnv = {
-  NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${exitWithParentUrl}`,
-};
-
-/** Sends SIGTERM, then SIGKILL if the process is still running after five seconds. */
-const stopProcess = async (child: { stop(): Promise<void>; kill9(): Promise<void> }): Promise<void> => {
-  await Promise.race([child.stop(), delay(5_000, undefined, { ref: false }).then(() => child.kill9())]);
-};
-
-/** Restarts an agent that exits unexpectedly, as systemd or Docker would in production. */
-const restartOnExit = async (agent: AgentProcess, lifetime: Lifetime): Promise<void> => {
-  for (;;) {
-    await agent.whenEnded();
-    await delay(1_000, undefined, { ref: false });
-    if (lifetime.isEnding()) return;
-    await agent.start();
-  }
 };
 
 /**
@@ -65,7 +49,7 @@ const listHosts = async (request: GraphQLRequester): Promise<HostSummary[]> => {
 /** @param earlierIds the hosts of earlier demos, which --keep retains and which have the same hostnames. */
 const waitForReport = async (
   request: GraphQLRequester,
-  agent: AgentProcess,
+  agent: DemoAgent,
   hostname: string,
   earlierIds: ReadonlySet<string>,
 ): Promise<string> => {
@@ -128,7 +112,10 @@ export const startDemoSystem = async ({
   const request = createRequester(() => server.url, adminKey);
 
   const earlierIds = new Set((await listHosts(request)).map(({ id }) => id));
-  const enrolAndStartAgent = async (host: LabHost): Promise<AgentProcess> => {
+  const startAgent = machines.world
+    ? createSimulatedAgentStarter(machines.world, socketFolder)
+    : createProcessAgentStarter(lifetime);
+  const enrolAndStartAgent = async (host: LabHost): Promise<DemoAgent> => {
     const { createEnrolment } = await request(
       'mutation($name: String) { createEnrolment(input: { name: $name, reason: "the demo sets up its hosts" }) { secret } }',
       { name: host.hostname },
@@ -138,16 +125,26 @@ export const startDemoSystem = async ({
     // An existing folder with this name belongs to a different machine of an earlier demo.
     rmSync(join(dir, `agent-${host.hostname}`), { recursive: true, force: true });
     const enrolment: string = createEnrolment.secret;
-    const env = { ...exitWithParentEnv, SKEP_AGENT_ALLOW: 'default,services,volumes,logs,exec' };
-    return startAgent({ dir, host, server: `ws+unix:${socket}:/agent`, enrolment, env });
+    return startAgent({ dir, host, server: `ws+unix:${socket}:/agent`, enrolment });
   };
   const hosts = await Promise.all(
     machines.hosts.map(async (machine) => {
-      const agent = await lifetime.manage(() => enrolAndStartAgent(machine), stopProcess);
-      void restartOnExit(agent, lifetime);
-      return { id: await waitForReport(request, agent, machine.hostname, earlierIds), machine };
+      const agent = await lifetime.manage(
+        () => enrolAndStartAgent(machine),
+        ({ stop }) => stop(),
+      );
+      return { id: await waitForReport(request, agent, machine.hostname, earlierIds), machine, agent };
     }),
   );
   const { origin } = new URL(server.url);
-  return { url: server.url, console: origin, adminKey, engines: machines.kind, hosts, request };
+  return {
+    url: server.url,
+    console: origin,
+    adminKey,
+    engines: machines.kind,
+    world: machines.world,
+    hosts,
+    socketFolder,
+    request,
+  };
 };

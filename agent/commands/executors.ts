@@ -26,7 +26,7 @@ import { createNetwork, readNetworks, removeNetwork } from './networks.ts';
 import { readNodeEvents } from './node-events.ts';
 import { readTasks, removeNode, updateNode } from './nodes.ts';
 import { readOverlayState } from './overlay-state.ts';
-import { createProbeListener } from './probe-listen.ts';
+import { createProbeListener, type ProbeListener } from './probe-listen.ts';
 import { answerProbes, probePorts } from './probes.ts';
 import {
   compareSecretOrConfig,
@@ -82,6 +82,7 @@ export function createExecute({
   clock = createClock(),
   volumeDeps = { engine, holders: createHolders({ engine, clock }), hostRoot, stateFolder: null, clock },
   network = systemNetwork,
+  probeListener: listener = createProbeListener(),
 }: {
   engine: Engine;
   hostRoot?: string;
@@ -91,8 +92,8 @@ export function createExecute({
   clock?: Clock;
   volumeDeps?: VolumeDeps;
   network?: HostNetwork;
+  probeListener?: ProbeListener;
 }): Execute {
-  const listener = createProbeListener();
   const readDiskOnce = createDiskReader(engine);
   const diffNodes = createNodeDiffer();
   const lastServices = createServiceCache();

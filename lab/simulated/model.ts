@@ -330,6 +330,8 @@ export type World = {
   placesByAddress?: boolean;
   /** Whether a task that starts creates its named volumes. */
   createsTaskVolumes?: boolean;
+  /** Whether the registries have every public image. */
+  hasPublicImages?: boolean;
   overlay?: Overlay;
   readonly log: (message: string, fields: JsonObject) => void;
 };

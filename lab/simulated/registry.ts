@@ -1,9 +1,12 @@
 // The registries of the simulated engines. They resolve the digest of images whose name starts with `known`,
 // except for the tag `missing` until a test pushes it.
 // It also has every tag that ends with `-alpine`, so that the manual can name real images.
+// After `publishAllImages`, they have every public image except those named `nosuch` or tagged `missing`.
 // The registry private.test accepts only the user `ci` with the password `right`.
 import { ApiError } from './api-error.ts';
+import { toImageId } from './disk-routes.ts';
 import { getString, type JsonObject } from './json-fields.ts';
+import type { World } from './model.ts';
 
 const isPrivate = (image: string): boolean => image.startsWith('private.test/');
 const isValidLogin = (login: JsonObject): boolean =>
@@ -28,16 +31,17 @@ const createUnreachableError = (registry: string): ApiError =>
 export const readDistribution = (
   image: string,
   registryAuth: string,
-  pushedImages: ReadonlySet<string>,
+  { pushedImages, hasPublicImages = false }: Pick<World, 'pushedImages' | 'hasPublicImages'>,
 ): JsonObject => {
   const [, registry] = /^([^/]*[.:][^/]*)\//.exec(image) ?? [];
-  if (registry !== undefined && !isPrivate(image)) throw createUnreachableError(registry);
-  if (!canPull(image, registryAuth) || !/^(?:private\.test\/)?known|-alpine$/.test(image))
+  if (registry !== undefined && !isPrivate(image) && !hasPublicImages) throw createUnreachableError(registry);
+  const isKnown = hasPublicImages || /^(?:private\.test\/)?known|-alpine$/.test(image);
+  if (!canPull(image, registryAuth) || !isKnown)
     throw new ApiError(403, 'errors: denied: requested access to the resource is denied');
   if (image.endsWith(':missing') && !pushedImages.has(image))
     throw new ApiError(404, 'manifest unknown: manifest unknown');
   return {
-    Descriptor: { digest: `sha256:${'ab'.repeat(32)}` },
+    Descriptor: { digest: hasPublicImages ? toImageId(image) : `sha256:${'ab'.repeat(32)}` },
     Platforms: [{ architecture: 'amd64', os: 'linux' }],
   };
 };

@@ -144,7 +144,7 @@ const ROUTES: readonly Route[] = [
   { pattern: 'DELETE /services/*', handle: ({ world, engine, ref }) => deleteService(world, engine, ref) },
   {
     pattern: 'GET /distribution/*/json',
-    handle: ({ world, ref, registryAuth }) => readDistribution(ref, registryAuth, world.pushedImages),
+    handle: ({ world, ref, registryAuth }) => readDistribution(ref, registryAuth, world),
   },
   { pattern: 'POST /auth', bodyType: 'registry.AuthConfig', handle: ({ body }) => logIn(body) },
   { pattern: 'GET /tasks', handle: ({ world, engine, query }) => listTasks(world, engine, query) },

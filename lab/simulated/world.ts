@@ -21,6 +21,7 @@ import { copySwarmState, eraseDisk, renameEngine } from './machine-identity.ts';
 import type { Availability, Engine, NodeState, Role, Transition, World } from './model.ts';
 import { isReachable } from './nodes.ts';
 import { type SimulatedOverlay, simulateOverlay } from './overlay.ts';
+import { type SimulatedPorts, simulatePorts } from './ports.ts';
 
 const MAX_RECORDED_CALLS = 1_000;
 /** The minimum time between the stop of an engine and its next start. Real engines take longer. */
@@ -116,12 +117,16 @@ export type SimulatedWorld = {
   rejectNextTasks(service: string, errors: readonly string[]): void;
   /** Adds an image with the tag `missing` to the registry. */
   pushImage(image: string): void;
+  /** Makes the registries resolve any public image, so that a user can deploy a real stack file. */
+  publishAllImages(): void;
   /** Makes the scheduler choose among equal nodes by address, so that a run can be repeated. */
   placeByAddress(): void;
   /** Makes each task that starts create its named volumes, as in Docker. Tests write their volumes themselves. */
   createTaskVolumes(): void;
   /** Lets engines gossip, and returns the network that agents need for probes. */
   simulateOverlay(): SimulatedOverlay;
+  /** Returns the ports on which agents test each other before a join. */
+  simulatePorts(): SimulatedPorts;
   /** Drops a task from the history, as Docker does at its retention limit. */
   forgetTask(id: string): void;
   /** Closes all sockets and stops the clock. */
@@ -386,6 +391,9 @@ export const createWorld = ({
     now: clock.now,
     rejectNextTasks: (service, errors) => void world.rejections.set(service, [...errors]),
     pushImage: (image) => void world.pushedImages.add(image),
+    publishAllImages: () => {
+      world.hasPublicImages = true;
+    },
     placeByAddress: () => {
       world.placesByAddress = true;
     },
@@ -393,6 +401,7 @@ export const createWorld = ({
       world.createsTaskVolumes = true;
     },
     simulateOverlay: () => simulateOverlay(world),
+    simulatePorts: () => simulatePorts(world),
     hold: (transition) => {
       world.held.add(transition);
       return () => void world.held.delete(transition);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createEngine } from '../../agent/engine/engine.ts';
 import { createReadUsage, type ReadUsage } from '../../agent/observe/usage.ts';
-import { createHostRoot, gib, type HostRoot } from '../server/features/inspect/usage/host-root.ts';
+import { createHostRoot, gib, type HostRoot } from '../../lab/simulated/host-root.ts';
 import { type FakeEngine, inactiveInfo, startFakeEngine } from './fake-engine.ts';
 
 let root: HostRoot;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createRequester } from '../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import { getNetnsPath, netnsFolder } from '../../lab/engines/net-namespaces.ts';
 import { isRunning, listNetnsProcesses, type ProcessIdentity } from '../../lab/engines/processes.ts';
@@ -40,6 +40,23 @@ const signInToDashboard = async (demo: Demo): Promise<void> => {
   });
   expect(session.status).toBe(200);
 };
+
+const expectUsage = (graphql: GraphQLRequester): Promise<boolean> =>
+  until(
+    async () => {
+      const { hosts } = await graphql(
+        '{ hosts { edges { node { usage { cpuPercent memoryUsedBytes diskUsedBytes } } } } }',
+      );
+      return hosts.edges.every(
+        ({ node: { usage } }: any) => usage && Object.values<number>(usage).every((value) => value > 0),
+      );
+    },
+    'every host reports its CPU, memory and disk',
+    30_000,
+  );
+
+/** The agents of simulated machines run inside the demo's process. */
+const countChildren = (hostCount: number): number => 1 + (engines.kind === 'real' ? hostCount : 0);
 
 let data: string;
 let running: Demo[] = [];
@@ -117,11 +134,18 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     );
     expect(output).toContain('Create a swarm on web-1');
     expect(output).toContain('Try to demote web-2 (refused: NO_FAULT_TOLERANCE)');
-    expect(output).toContain('Drain web-3 gracefully');
+    expect(output).toContain('Drain web-2 gracefully');
     const lines = output.trimEnd().split('\n');
     expect(lines.length).toBeLessThanOrEqual(30);
-    const [printed = '', , , next = ''] = lines.slice(-4).map((line) => line.trim());
-    expect(next).toBe('skep problems');
+    const printed = /^ +(http\S+#ticket=\S+)$/m.exec(output)?.[1] ?? '';
+    const [next, joinSpare, powerOff, newLink = ''] = lines
+      .slice(-4)
+      .map((line) => line.trim().split(/ {2,}/)[0]);
+    expect([next, joinSpare, powerOff]).toEqual([
+      'skep problems',
+      'skep swarm join --host web-4',
+      'demo-power off web-3',
+    ]);
     expect(output).toMatch(/managers: 3, 1 can fail/);
     expect(output).toContain('none was changed');
     expect(output).not.toContain(demo.json().adminKey);
@@ -138,6 +162,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     };
     expect(await signIn(printed)).toBe(200);
     expect(await signIn(printed)).toBe(401);
+    expect(await signIn((await demo.run(newLink)).trim())).toBe(200);
     expect(readFileSync(join(data, 'demo.json'), 'utf8')).not.toContain('ticket');
 
     const dashboard = demo.dashboard();
@@ -151,7 +176,12 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     expect(listed.data.nodes.edges.map(({ node }: any) => node.hostname).sort()).toEqual(names);
     const graphql = createRequester(() => demo.json().url, demo.json().adminKey);
     const { hosts } = await graphql('{ hosts { edges { node { name } } } }');
-    expect(hosts.edges.map(({ node }: any) => node.name).sort()).toEqual(names);
+    expect(hosts.edges.map(({ node }: any) => node.name).sort()).toEqual([...names, 'web-4']);
+    await expectUsage(graphql);
+    const { preflight } = await graphql(
+      'mutation { preflight(input: { cluster: "demo", hosts: [{ host: "web-4" }] }) { readiness { findings { message } } } }',
+    );
+    expect(preflight.readiness.findings).toEqual([]);
     expect((await asUser(commands.mutation)).data.updateNodeLabels).toEqual({
       state: 'SUCCEEDED',
       failure: null,
@@ -194,7 +224,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
 
     killed = await tracesOf(demo);
     const children = isLinux ? await demo.children() : [];
-    if (isLinux) expect(children).toHaveLength(4);
+    if (isLinux) expect(children).toHaveLength(countChildren(4));
     await demo.end('SIGKILL');
     await until(
       async () => (await stillRunning({ ...killed, processes: children })).length === 0,
@@ -246,7 +276,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     expect((await asUser(commands.mutation)).data.initCluster.state).toBe('SUCCEEDED');
 
     const traces = await tracesOf(demo);
-    expect(traces.processes.length).toBeGreaterThanOrEqual(isLinux ? 4 : 0);
+    expect(traces.processes.length).toBeGreaterThanOrEqual(isLinux ? countChildren(3) : 0);
     expect(await demo.end('SIGINT')).toBe(130);
     expect(await stillRunning(traces)).toEqual([]);
     expect(leftOnDisk(traces)).toEqual([]);
@@ -258,14 +288,14 @@ describe(`npm run demo on ${enginesLabel}`, () => {
 describe('npm run demo on simulated engines (SKEP_ENGINES=simulated)', () => {
   const simulated = { SKEP_ENGINES: 'simulated' };
 
-  it('uses the requested number of hosts, and another port if 4000 is taken', async () => {
+  it('uses the requested number of hosts, resolves public images, and uses another port if 4000 is taken', async () => {
     const demo = start(['--hosts', '5'], simulated);
     await demo.ready();
     expect(demo.output()).toContain(
       'engines: SIMULATED, not real Docker Engines: SKEP_ENGINES=simulated asks for',
     );
     const { engines: kind, hosts } = demo.json();
-    expect([kind, hosts.length]).toEqual(['simulated', 5]);
+    expect([kind, hosts.length]).toEqual(['simulated', 6]);
     expect((await asUser(demo.commands().query)).data.nodes.edges).toHaveLength(5);
     await demo.run('skep node update --label-add ssd=yes web-5');
     await until(
@@ -274,18 +304,17 @@ describe('npm run demo on simulated engines (SKEP_ENGINES=simulated)', () => {
       30_000,
     );
 
+    await expect(demo.run('demo-power off web-7')).rejects.toThrow('The hosts are web-1, web-2');
+    const { deployStack } = await createRequester(() => demo.json().url, demo.json().adminKey)(
+      'mutation($content: String!) { deployStack(input: { stack: "db", files: [{ name: "db.yaml", content: $content }], waitSeconds: 60 }) { state warnings { message } } }',
+      { content: 'services: { db: { image: "postgres:16" }, app: { image: "ghcr.io/example/app:1" } }' },
+    );
+    expect(deployStack).toEqual({ state: 'SUCCEEDED', warnings: [] });
+
     const other = startDemo(mkdtempSync(join(tmpdir(), 'skep-demo-')), ['--idle', '--hosts', '1'], simulated);
     running.push(other);
     await other.ready();
     expect(other.output()).toMatch(/server: port 4000 is in use; using \d+/);
-    if (isLinux) {
-      const [, agent] = await other.children();
-      process.kill(agent?.pid ?? Number.NaN, 'SIGKILL');
-      await until(async () => {
-        const children = await other.children();
-        return children.length === 2 && children.every(({ pid }) => pid !== agent?.pid);
-      }, 'the agent that was killed is started again');
-    }
 
     const traces = await tracesOf(demo);
     expect(await demo.end('SIGTERM')).toBe(143);

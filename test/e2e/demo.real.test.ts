@@ -23,7 +23,10 @@ describe.skipIf(findRealEngineBlocker() !== null)('npm run demo on a real engine
   });
 
   it('gives the engine, the host and the node one name', async () => {
-    expect(demo.json()).toMatchObject({ engines: 'real', hosts: [{ hostname: 'web-1' }] });
+    expect(demo.json()).toMatchObject({
+      engines: 'real',
+      hosts: [{ hostname: 'web-1' }, { hostname: 'web-2' }],
+    });
     expect(await demo.run('skep host ls')).toMatch(/ web-1 +Connected .* web-1 \(manager of demo\)/);
   });
 
@@ -33,5 +36,28 @@ describe.skipIf(findRealEngineBlocker() !== null)('npm run demo on a real engine
     const exec = () => demo.run("skep exec --reason 'a look inside' shop.1 echo hello");
     expect(await until(exec, 'a task of shop runs a command', 60_000)).toBe('hello\n');
     expect(await demo.run('skep service logs shop')).toContain('the shop is open');
+  });
+
+  it('has a database with data', async () => {
+    expect(await demo.run("skep exec --reason 'a look inside' blog_db.1 ls /data")).toBe('rows\n');
+  });
+
+  it('restarts an agent that was killed', async () => {
+    const [, agent] = await demo.children();
+    process.kill(agent?.pid ?? Number.NaN, 'SIGKILL');
+    await until(async () => {
+      const children = await demo.children();
+      return children.length === 3 && children.every(({ pid }) => pid !== agent?.pid);
+    }, 'the agent is started again');
+  });
+
+  it('switches a machine off and on', { timeout: 120_000 }, async () => {
+    const waitForSpare = (pattern: RegExp): Promise<boolean> =>
+      until(async () => pattern.test(await demo.run('skep host ls')), `a host is ${pattern}`, 60_000);
+    await demo.run('demo-power off web-2');
+    expect(await demo.children()).toHaveLength(2);
+    await waitForSpare(/ web-2 +Disconnected /);
+    await demo.run('demo-power on web-2');
+    await waitForSpare(/ web-2 +Connected .* Inactive /);
   });
 });

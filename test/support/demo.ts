@@ -25,9 +25,9 @@ export type Demo = {
   commands(): { query: string; mutation: string; subscription: string; link: string };
   /** Returns the printed link and account of the example dashboard. */
   dashboard(): { url: string; name: string; password: string };
-  /** Runs a line in a shell that has the printed `skep` alias. @returns its standard output */
+  /** Runs a line in a shell that has the printed PATH. @returns its standard output */
   run(line: string): Promise<string>;
-  /** Returns the processes of the server and the agents. */
+  /** Returns the processes of the server and, on real engines, of the agents. */
   children(): Promise<ProcessIdentity[]>;
   /**
    * Sends a signal and waits for the exit.
@@ -86,9 +86,9 @@ export const startDemo = (dataDir: string, args: readonly string[], env: NodeJS.
       return { url, name, password };
     },
     run: async (line) => {
-      const alias = /^ +(alias skep=.*)$/m.exec(output)?.[1] ?? '';
+      const setPath = /^ +(export PATH=.*)$/m.exec(output)?.[1] ?? '';
       const env = { ...process.env, HOME: dataDir, XDG_CONFIG_HOME: join(dataDir, 'config') };
-      return (await promisify(execFile)('sh', ['-c', `${alias}\n${line}`], { env })).stdout;
+      return (await promisify(execFile)('sh', ['-c', `${setPath}\n${line}`], { env })).stdout;
     },
     children: async () => {
       const pids = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').split(' ');

@@ -2,9 +2,9 @@
 // node.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { createSimulatedUsage, type SimulatedUsage } from '../../lab/simulated/usage.ts';
 import { queryDatabase } from './database.ts';
 import { createPerform, type Perform, type PerformResult } from './perform.ts';
-import { createSimulatedUsage, type SimulatedUsage } from './screenshot-usage.ts';
 import { type Member, type System, startSystem } from './system.ts';
 
 /** The number of hosts that enrol concurrently. */
@@ -198,8 +198,7 @@ export const startScreenshotScene = async (
     agentEnv: ({ index }) => ({ SKEP_AGENT_HOST_ROOT: usages[index - 1]?.path ?? '' }),
   });
   const tick = (): void => {
-    // Members are in the order of their enrolment, not of their numbers.
-    for (const { host } of system.members) usages[host.index - 1]?.tick(host);
+    for (const engine of system.machines.world?.engines() ?? []) usages[engine.index - 1]?.tick(engine);
   };
   const timer = setInterval(tick, 3_000);
   const stop = async (): Promise<void> => {

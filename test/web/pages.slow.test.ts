@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createHostRoot, gib } from '../server/features/inspect/usage/host-root.ts';
+import { createHostRoot, gib } from '../../lab/simulated/host-root.ts';
 import { at } from '../support/at.ts';
 import {
   browserSkipReason,

@@ -1,7 +1,7 @@
 // Runs the sections of docs/server/monitoring.md about usage and disks on simulated engines.
 import { rmSync } from 'node:fs';
 import { it, onTestFinished } from 'vitest';
-import { createHostRoot, gib } from '../../server/features/inspect/usage/host-root.ts';
+import { createHostRoot, gib } from '../../../lab/simulated/host-root.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';

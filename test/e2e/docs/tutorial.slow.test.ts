@@ -1,25 +1,31 @@
 // Follows the README and docs/start/tutorial.md on the demo, with simulated engines, and compares the responses.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { createRequester } from '../../../lab/client.ts';
+import { reservePort } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { startDemo } from '../../support/demo.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
 import { createResponseChecker } from '../../support/graphql-examples.ts';
-import { snippet } from '../../support/snippets.ts';
+import { readSnippets, snippet } from '../../support/snippets.ts';
 import { until } from '../../support/until.ts';
 import { connect, type Subscriber, subscribe } from '../../support/ws-subscriber.ts';
 
 /** Starts the demo with the options of a documented command, until the current test ends. */
 const startDocumentedDemo = async (command: string) => {
-  const dir = mkdtempSync(join(tmpdir(), 'skep-tutorial-'));
+  // The README names the demo's data folder, relative to the checkout.
+  const checkout = mkdtempSync(join(tmpdir(), 'skep-tutorial-'));
   const options = /^npm run demo -- (.*)/.exec(command)?.[1]?.split(' ') ?? [];
-  const demo = startDemo(dir, options, { SKEP_ENGINES: 'simulated' });
+  // Demos of other test files would race for the default port.
+  const args = [...options, '--port', String(await reservePort())];
+  const demo = startDemo(join(checkout, 'data'), args, { SKEP_ENGINES: 'simulated' });
   onTestFinished(async () => {
     await demo.end('SIGINT');
-    rmSync(dir, { recursive: true, force: true });
+    rmSync(checkout, { recursive: true, force: true });
   });
   await demo.ready();
   const { url, adminKey } = demo.json();
@@ -38,20 +44,58 @@ const startDocumentedDemo = async (command: string) => {
         JSON.stringify(await graphql('{ nodeHistory { edges { node { summary } } } }')).includes(summary),
       `the history has "${summary}"`,
     );
-  return { graphql, follow, waitForHistory };
+  const runShell = (script: string): Promise<{ stdout: string; stderr: string }> =>
+    promisify(execFile)('sh', ['-c', script], {
+      cwd: checkout,
+      env: { ...process.env, XDG_CONFIG_HOME: join(checkout, 'config') },
+    });
+  return { graphql, follow, waitForHistory, runShell };
 };
 
 const isLabelChange = ({ changes }: Record<string, any>): boolean => changes[0]?.path === 'labels.disk';
 
 it('README.md', { timeout: 300_000 }, async () => {
-  const { graphql, follow, waitForHistory } = await startDocumentedDemo(
-    at(readShellBlocks('README.md', '## Try it'), 0),
-  );
-  const { run, check } = createResponseChecker('README.md');
-  const subscription = snippet('README.md', 'Follow');
-  const events = await follow(subscription);
+  const blocks = readShellBlocks('README.md', '## Try it');
+  const { graphql, follow, waitForHistory, runShell } = await startDocumentedDemo(at(blocks, 0));
+  const [setPath, problems, joinSpare, drain] = at(blocks, 1).split('\n');
+  const runCommand = (command = '') => runShell(`${setPath}\n${command}`);
+  const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+  const runInlineCommand = (command: string) => {
+    expect(readme).toContain(`\`${command}\``);
+    return runCommand(command);
+  };
+
+  await expect(runCommand(problems)).rejects.toMatchObject({
+    stdout: expect.stringContaining('shop has 0 of 2 tasks'),
+  });
+  expect((await runCommand(joinSpare)).stderr).toBe('');
+  await expect(runCommand(drain)).rejects.toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('blog_db would stop'),
+  });
+  expect((await runInlineCommand('skep-server sign-in-link')).stdout).toContain('/#ticket=skep_ticket_');
+
+  const [subscription, mutation, , event, query] = readSnippets('README.md')
+    .filter(({ language }) => language === 'graphql' || language === 'json')
+    .map(({ text }) => text);
+  expect([subscription, mutation, query]).toEqual([
+    snippet('README.md', 'Follow'),
+    snippet('README.md', 'Label'),
+    snippet('README.md', 'WhoDidIt'),
+  ]);
+  const { run } = createResponseChecker('README.md');
+  const events = await follow(snippet('README.md', 'Follow'));
   await run(graphql, snippet('README.md', 'Label'));
-  check(subscription, { nodeChanged: await events.next(isLabelChange, 'the label') });
+  expect({ nodeChanged: await events.next(isLabelChange, 'the label') }).toEqual(JSON.parse(event ?? ''));
+
+  const waitForHealth = (state: string) =>
+    events.next(({ node }) => node.hostname === 'web-3' && node.health.state === state, state, 60_000);
+  await runInlineCommand('demo-power off web-3');
+  await waitForHealth('DOWN');
+  events.received.length = 0;
+  await runInlineCommand('demo-power on web-3');
+  await waitForHealth('HEALTHY');
+
   await waitForHistory('disk=ssd');
   await run(graphql, snippet('README.md', 'WhoDidIt'));
 });

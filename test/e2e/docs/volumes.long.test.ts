@@ -3,8 +3,8 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { createHostRoot } from '../../../lab/simulated/host-root.ts';
 import { sh } from '../../../shared/shell-quote.ts';
-import { createHostRoot } from '../../server/features/inspect/usage/host-root.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';

@@ -1,6 +1,7 @@
 // The next step for a full disk deletes only what Skep has measured, and never the data of a service.
 import fs from 'node:fs';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { createHostRoot, gib } from '../../../../../lab/simulated/host-root.ts';
 import { at } from '../../../../support/at.ts';
 import { callDocker } from '../../../../support/docker.ts';
 import { createService } from '../../../../support/services.ts';
@@ -8,7 +9,6 @@ import { type System, startSystem } from '../../../../support/system.ts';
 import { until } from '../../../../support/until.ts';
 import { getSimulatedEngine, writeVolume } from '../../../../support/volumes.ts';
 import { waitForProblem, waitForProblemToEnd } from '../../../../support/wait-for-problem.ts';
-import { createHostRoot, gib } from './host-root.ts';
 
 const root = createHostRoot();
 const emptyDisk = { type: 0, bsize: gib, blocks: 100, bfree: 99, bavail: 99, files: 100, ffree: 99 };

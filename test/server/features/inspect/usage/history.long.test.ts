@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../../../../lab/processes.ts';
+import { createHostRoot, gib } from '../../../../../lab/simulated/host-root.ts';
 import {
   browserSkipReason,
   findViolations,
@@ -14,7 +15,6 @@ import { queryDatabase } from '../../../../support/database.ts';
 import { waitForAgents } from '../../../../support/operations.ts';
 import { type StackSystem, service, startStackSystem } from '../../../../support/stack-system.ts';
 import { until } from '../../../../support/until.ts';
-import { createHostRoot, gib } from './host-root.ts';
 
 const root = createHostRoot(2);
 let serverEnv: NodeJS.ProcessEnv;

@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import { rmSync, statfsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createHostRoot, gib, type HostRoot } from '../../../../../lab/simulated/host-root.ts';
 import { at } from '../../../../support/at.ts';
 import { scrape } from '../../../../support/metrics.ts';
 import { createService, listTasks } from '../../../../support/services.ts';
 import { createAdminCli } from '../../../../support/skep.ts';
 import { type System, startSystem } from '../../../../support/system.ts';
 import { until } from '../../../../support/until.ts';
-import { createHostRoot, gib, type HostRoot } from './host-root.ts';
 
 const hostFields =
   'cpuPercent memoryUsedBytes memoryTotalBytes diskUsedBytes diskTotalBytes inodesUsed inodesTotal receivedBytesPerSecond sentBytesPerSecond';

@@ -1,11 +1,11 @@
 // Rejected tasks and a full disk impair a node, until they end.
 import fs from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { createHostRoot, gib } from '../../../../../lab/simulated/host-root.ts';
 import { createPerform } from '../../../../support/perform.ts';
 import { until } from '../../../../support/until.ts';
 import { getSimulatedEngine } from '../../../../support/volumes.ts';
 import { listProblems, waitForProblem, waitForProblemToEnd } from '../../../../support/wait-for-problem.ts';
-import { createHostRoot, gib } from '../../inspect/usage/host-root.ts';
 import { type FaultLab, startFaultLab } from './lab.ts';
 
 const unknownError = 'invalid pool request: Pool overlaps with other one on this address space';

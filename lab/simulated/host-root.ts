@@ -5,12 +5,21 @@ import { dirname, join } from 'node:path';
 
 export const gib = 1024 ** 3;
 
+type HostMemory = { totalBytes: number; usedBytes: number };
+
+const defaultMemory: HostMemory = { totalBytes: 8 * gib, usedBytes: 2 * gib };
+
 export type HostRoot = {
   path: string;
   /** Advances time by a number of seconds, during which the activity takes place. */
   advance(
     seconds: number,
-    activity?: { busyPercent?: number; receivedBytes?: number; tasks?: Record<string, number> },
+    activity?: {
+      busyPercent?: number;
+      receivedBytes?: number;
+      tasks?: Record<string, number>;
+      memory?: HostMemory;
+    },
   ): void;
   /** Creates the cgroup of a container. Use `advance` to give it CPU usage, in percent of one core. */
   addContainer(id: string, memory: { used: number; cache: number; limit?: number }): void;
@@ -20,9 +29,13 @@ export type HostRoot = {
   freeze(): void;
 };
 
-/** @param version the cgroup version. */
-export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot => {
-  const path = mkdtempSync(join(tmpdir(), 'skep-host-'));
+/**
+ * @param version the cgroup version.
+ * @param parent the parent cgroup of containers.
+ * @param dir the folder in which the host root is created.
+ */
+export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker', dir = tmpdir()): HostRoot => {
+  const path = mkdtempSync(join(dir, 'skep-host-'));
   const write = (name: string, text: string): void => {
     mkdirSync(dirname(join(path, name)), { recursive: true });
     writeFileSync(join(path, name), text);
@@ -41,7 +54,7 @@ export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot 
       );
     else write(`sys/fs/cgroup/cpuacct/${getCgroupPath(id)}/cpuacct.usage`, `${Math.round(seconds * 1e9)}\n`);
   };
-  const writeProcFiles = (): void => {
+  const writeProcFiles = ({ totalBytes, usedBytes }: HostMemory = defaultMemory): void => {
     write('proc/uptime', `${state.seconds.toFixed(2)} 1.00\n`);
     write('proc/stat', `cpu  ${state.busy} 0 0 ${state.idle} 0 0 0 0 0 0\ncpu0 1 1 1 1 1 1 1 1 0 0\n`);
     const formatInterface = (name: string, received: number) =>
@@ -57,9 +70,12 @@ export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot 
         '',
       ].join('\n'),
     );
+    const [totalKb, availableKb] = [totalBytes, totalBytes - usedBytes].map((bytes) =>
+      Math.round(bytes / 1024),
+    );
     write(
       'proc/meminfo',
-      'MemTotal:       8388608 kB\nMemFree:         100000 kB\nMemAvailable:   6291456 kB\n',
+      `MemTotal:       ${totalKb} kB\nMemFree:         100000 kB\nMemAvailable:   ${availableKb} kB\n`,
     );
   };
   mkdirSync(join(path, 'var/lib/docker'), { recursive: true });
@@ -90,7 +106,7 @@ export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot 
         if (version === 2) write(`sys/fs/cgroup/${getCgroupPath(id)}/cgroup.freeze`, '1\n');
         else write(`sys/fs/cgroup/freezer/${getCgroupPath(id)}/freezer.state`, 'FROZEN\n');
     },
-    advance: (seconds, { busyPercent = 0, receivedBytes = 0, tasks = {} } = {}) => {
+    advance: (seconds, { busyPercent = 0, receivedBytes = 0, tasks = {}, memory } = {}) => {
       const ticks = seconds * cores * 100;
       state.seconds += seconds;
       state.busy += (ticks * busyPercent) / 100;
@@ -100,7 +116,7 @@ export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot 
         cpuSeconds.set(id, (cpuSeconds.get(id) ?? 0) + (seconds * percent) / 100);
         writeCpuUsage(id);
       }
-      writeProcFiles();
+      writeProcFiles(memory);
     },
   };
 };
