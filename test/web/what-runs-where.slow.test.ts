@@ -159,14 +159,22 @@ describe.skipIf(browserSkipReason)(`what runs where (SIMULATED engines)${browser
     expect(await page.getByRole('button', { name: 'Start maintenance' }).count()).toBe(0);
   });
 
-  it('says how many cards of a large cluster it leaves out, and begins with the node that is down', async () => {
+  it('says how many cards of a large cluster it leaves out, and begins with those that matter', async () => {
     await joinWithoutAgents(lab.system, 62, at(lab.system.members, 0).host);
     await lab.goto('/nodes?view=cards');
     await page.getByText('Showing 60 of 64 nodes.').waitFor();
     const workers = page.getByRole('list', { name: 'Workers' }).getByRole('listitem');
     expect(await workers.first().getAttribute('data-node')).toBe(lab.home.hostname);
     await page.getByRole('button', { name: 'Show more' }).click();
-    await workers.nth(63).waitFor();
+    const hostname = (await workers.nth(63).getAttribute('data-node')) ?? '';
+    await succeed('createService', {
+      name: 'last',
+      image: 'bb:1',
+      constraints: [`node.hostname==${hostname}`],
+    });
+    await page.reload();
+    await page.getByLabel('Highlight a service').selectOption('last');
+    await getChip(workers.first(), 'last: 1 running').waitFor();
   });
 
   it('marks the cards as outdated when the cluster cannot be read', async () => {

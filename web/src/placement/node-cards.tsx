@@ -22,7 +22,7 @@ export type NodeCard = {
   footer?: ReactNode;
 };
 
-/** The number of cards that a page renders at first. It fills the rows of a grid with up to four columns. */
+/** The number of cards that a page renders at first. It fills the rows of a grid with up to five columns. */
 export const cardsPerPage = 60;
 
 const hasSelectedService = ({ byNode, selected }: LivePlacement, id: string): boolean =>

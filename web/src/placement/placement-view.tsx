@@ -82,14 +82,16 @@ export const PlacementView = ({
           ))}
         </select>
         {loading ? <Loading what="tasks" /> : services && <Summary placement={placement} scope={scope} />}
-        <span className="placement-legend" aria-hidden="true">
-          <span>
-            <Icon name="volumes" /> Local data
+        {services?.some(({ data, pin }) => data.length > 0 || pin !== null) && (
+          <span className="placement-legend" aria-hidden="true">
+            <span>
+              <Icon name="volumes" /> Local data
+            </span>
+            <span>
+              <PinIcon /> Pinned
+            </span>
           </span>
-          <span>
-            <PinIcon /> Pinned
-          </span>
-        </span>
+        )}
       </div>
       {unassigned.length > 0 && (
         <div className="waiting-tasks">

@@ -88,9 +88,15 @@ export const ServiceChips = ({
             title={description}
             aria-label={description}
             aria-pressed={isSelected}
-            onClick={() => select(isSelected ? null : service.name)}
+            onClick={({ currentTarget }) => {
+              select(isSelected ? null : service.name);
+              // A long grid moves the nodes of the highlighted service to its beginning.
+              requestAnimationFrame(() => currentTarget.scrollIntoView({ block: 'nearest' }));
+            }}
           >
-            {mark !== null && mark !== 'ok' && <Mark is={isStale && mark === 'busy' ? 'off' : mark} />}
+            {mark !== null && mark !== 'ok' && mark !== 'off' && (
+              <Mark is={isStale && mark === 'busy' ? 'off' : mark} />
+            )}
             <span>{service.name}</span>
             {tasks.length > 1 && <b>×{tasks.length}</b>}
             {hasData && <Icon name="volumes" />}
