@@ -21,6 +21,7 @@ import {
   startScreenshotScene,
 } from './support/screenshot-scene.ts';
 import type { System } from './support/system.ts';
+import { writeVolume } from './support/volumes.ts';
 
 const hostCount = Number(process.env.SKEP_HOSTS ?? 9);
 const print = (line: string): void => console.log(line);
@@ -74,6 +75,7 @@ const listPageShots = async ({
     volumes: { path: '/volumes' },
     secrets: { path: '/secrets' },
     nodes: { path: '/nodes' },
+    'what-runs-where': { path: '/nodes?view=cards' },
     node: { path: getNodePath(manager) },
     'node-down': { path: getNodePath(down) },
     'node-remove': {
@@ -82,6 +84,7 @@ const listPageShots = async ({
     },
     'add-host': { path: '/nodes/add' },
     maintenance: { path: '/nodes/maintenance' },
+    'maintenance-start': { path: '/nodes/maintenance', open: clickButton('Start maintenance') },
     readiness: { path: '/nodes/readiness' },
     'what-if': { path: '/nodes/what-if' },
     fleet: { path: '/fleet' },
@@ -163,6 +166,27 @@ const captureFirstStart = async (browser: Browser, system: System, outDir: strin
   await context.close();
 };
 
+/** Gives the services with a volume their data, and pins them. */
+const captureWhatRunsWhere = async (page: Page, system: System): Promise<void> => {
+  await page.goto(new URL('/nodes?view=cards&group=label:zone', getConsoleUrl(system)).href);
+  const perform = createPerform(system.server.url, system.server.adminKey);
+  for (const [service, volume] of [
+    ['shop_db', 'shop_pgdata'],
+    ['monitoring_prometheus', 'monitoring_metrics'],
+  ] as const) {
+    const getCard = (text: string) =>
+      page.locator('[data-node]', { has: page.getByRole('button', { name: `${service}: ${text}` }) });
+    const hostname = await getCard('1 running').getAttribute('data-node');
+    for (const { host } of system.members)
+      if (host.hostname === hostname) writeVolume(host, volume, { data: 'rows' });
+    await getCard('1 running, local data').waitFor();
+    await perform('pinService', { service });
+    await getCard('1 running, local data, pinned').waitFor();
+  }
+  await page.locator('[data-mark=busy]').first().waitFor({ state: 'detached' });
+  await saveScreenshot(page, 'docs', 'console-what-runs-where');
+};
+
 const captureDocsImages = async (browser: Browser, { system, manager }: ScreenshotScene): Promise<void> => {
   const { page, context } = await openBrowserSession(browser, {
     viewport: { width: 1360, height: 900 },
@@ -172,6 +196,8 @@ const captureDocsImages = async (browser: Browser, { system, manager }: Screensh
   await waitForScene(page);
   await page.getByRole('table', { name: 'Stacks' }).getByText('cores').nth(5).waitFor();
   await saveScreenshot(page, 'docs', 'console-overview');
+  await captureWhatRunsWhere(page, system);
+  await page.goto(getConsoleUrl(system));
   await page.setViewportSize({ width: 1280, height: 860 });
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.locator(`.comb a[title^="${manager}:"]`).click();
