@@ -10,7 +10,7 @@ import { resolveSettings, type ServerOptions } from './settings.ts';
 import { parseDuration, parseEnum } from './values.ts';
 
 /** The options of every command that calls a server. */
-type CommonOptions = ServerOptions & { format?: string; quiet?: boolean };
+type CommonOptions = ServerOptions & { format?: string; quiet?: boolean; verbose?: boolean };
 
 export type CommandHandler<Options> = (
   session: Session,
@@ -97,6 +97,7 @@ const addActionOptions = (command: Command): void => {
     .option('--wait <duration>', 'how long to wait for the result; default: until done', parseDuration)
     .option('--no-wait', 'do not wait (exit code 4); with --quiet, print the id of the operation')
     .option('--override <check,…>', 'safety checks to skip; needs --reason', parseGuards)
+    .option('--verbose', 'on a terminal, show all steps and warnings of a refusal')
     .option('--idempotency-key <key>', 'key for safe retries: within 24 hours the change is made only once');
 };
 
@@ -156,13 +157,18 @@ export const addSubcommand = <Options extends object>(
     });
     if (flags.override !== undefined && flags.reason === undefined)
       throw usageError('--override requires a reason.', "Add --reason '…'; it is saved in the audit log");
+    const args = restoreDashesInArguments(command);
     const session = openSession(resolveSettings(flags, runtime.env), {
       ...parseFormat(flags.format, template !== false),
       quiet: flags.quiet === true,
       signal: runtime.signal,
+      // Only actions have --verbose, so other commands must not leave anything out.
+      verbose: !isAction || flags.verbose === true,
+      args,
+      allowsPretty: flags.format === undefined && flags.quiet !== true,
     });
     try {
-      runtime.exit.status = await run(session, restoreDashesInArguments(command), flags);
+      runtime.exit.status = await run(session, args, flags);
       // A refused change has printed its error. Of several services, it may have removed some itself.
       if (runtime.exit.status === 'failed' && command.args.length === 1) {
         const hint = await suggestServices(session, command);

@@ -8,9 +8,19 @@ import { findSubcommand, formatCommandPath, suggestCommand } from './suggest-com
 import { version } from './version.ts';
 
 const commandsByHeading: Record<string, CommandLoaders> = {
-  'Docker commands:': {
-    swarm: async () => (await import('./commands/swarm.ts')).addSwarm,
+  'Nodes and clusters:': {
     node: async () => (await import('./commands/node.ts')).addNode,
+    drain: async () => (await import('./commands/drain.ts')).addDrain,
+    decommission: async () => (await import('./commands/drain.ts')).addDecommission,
+    maintenance: async () => (await import('./commands/maintenance.ts')).addMaintenance,
+    host: async () => (await import('./commands/host.ts')).addHost,
+    enrolment: async () => (await import('./commands/enrolment.ts')).addEnrolment,
+    preflight: async () => (await import('./commands/preflight.ts')).addPreflight,
+    swarm: async () => (await import('./commands/swarm.ts')).addSwarm,
+    cluster: async () => (await import('./commands/cluster.ts')).addCluster,
+    fleet: async () => (await import('./commands/fleet.ts')).addFleet,
+  },
+  'Applications:': {
     service: async () => (await import('./commands/services.ts')).addService,
     stack: async () => (await import('./commands/stack.ts')).addStack,
     network: async () => (await import('./commands/network.ts')).addNetwork,
@@ -18,28 +28,23 @@ const commandsByHeading: Record<string, CommandLoaders> = {
     secret: async () => (await import('./commands/secrets-and-configs.ts')).addSecret,
     config: async () => (await import('./commands/secrets-and-configs.ts')).addConfig,
     exec: async () => (await import('./commands/exec.ts')).addExec,
+    repo: async () => (await import('./commands/repo.ts')).addRepo,
+    registry: async () => (await import('./commands/registry.ts')).addRegistry,
+    import: async () => (await import('./commands/import.ts')).addImport,
   },
-  'Skep commands:': {
+  'Monitoring:': {
+    status: async () => (await import('./commands/status.ts')).addStatus,
     problems: async () => (await import('./commands/problems.ts')).addProblems,
-    notify: async () => (await import('./commands/notify.ts')).addNotify,
-    silence: async () => (await import('./commands/silence.ts')).addSilence,
-    drain: async () => (await import('./commands/drain.ts')).addDrain,
-    decommission: async () => (await import('./commands/drain.ts')).addDecommission,
-    maintenance: async () => (await import('./commands/maintenance.ts')).addMaintenance,
+    audit: async () => (await import('./commands/audit.ts')).addAudit,
     op: async () => (await import('./commands/operation.ts')).addOperation,
     watch: async () => (await import('./commands/watch.ts')).addWatch,
-    audit: async () => (await import('./commands/audit.ts')).addAudit,
-    host: async () => (await import('./commands/host.ts')).addHost,
-    enrolment: async () => (await import('./commands/enrolment.ts')).addEnrolment,
-    preflight: async () => (await import('./commands/preflight.ts')).addPreflight,
-    cluster: async () => (await import('./commands/cluster.ts')).addCluster,
-    fleet: async () => (await import('./commands/fleet.ts')).addFleet,
-    repo: async () => (await import('./commands/repo.ts')).addRepo,
-    import: async () => (await import('./commands/import.ts')).addImport,
-    key: async () => (await import('./commands/key.ts')).addKey,
-    account: async () => (await import('./commands/account.ts')).addAccount,
+    notify: async () => (await import('./commands/notify.ts')).addNotify,
+    silence: async () => (await import('./commands/silence.ts')).addSilence,
     webhook: async () => (await import('./commands/webhook.ts')).addWebhook,
-    registry: async () => (await import('./commands/registry.ts')).addRegistry,
+  },
+  'Administration:': {
+    account: async () => (await import('./commands/account.ts')).addAccount,
+    key: async () => (await import('./commands/key.ts')).addKey,
     backup: async () => (await import('./commands/backup.ts')).addBackup,
     api: async () => (await import('./commands/api.ts')).addApi,
   },
@@ -56,11 +61,13 @@ const commandsByHeading: Record<string, CommandLoaders> = {
 
 /** The help starts with these. */
 const everydayCommands: readonly (readonly [commandLine: string, purpose: string])[] = [
-  ['problems', 'See what is wrong, and what to do'],
-  ['service ls', 'List services and their replicas'],
-  ['service logs -f SERVICE', 'Follow the logs of a service'],
+  ['node ls', 'List nodes and their state'],
+  ['node drain NODE', 'Move all tasks off a node'],
+  ['node activate NODE', 'Let a node take tasks again'],
+  ['node label NODE KEY=VALUE', 'Label a node'],
+  ['status', 'See what is wrong, and what to do'],
   ['stack deploy -c FILE STACK', 'Deploy or update a stack'],
-  ['drain NODE', 'Move all tasks off a node'],
+  ['service logs -f SERVICE', 'Follow the logs of a service'],
 ];
 
 const description = [

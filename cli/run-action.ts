@@ -12,7 +12,9 @@ import { printFailedTaskLogs } from './output/failed-task-logs.ts';
 import { formatFailureAdvice, formatFailureCauses, formatFailureCodes } from './output/format-failure.ts';
 import { formatJson } from './output/format-json.ts';
 import { describeDryRun } from './output/format-operation.ts';
+import { printShortRefusal } from './output/print-refusal.ts';
 import { createProgressReporter } from './output/progress.ts';
+import { summarizeSuccess } from './output/success-summary.ts';
 import { listWarningsToPrint, type PrintedWarnings, printWarnings } from './output/warnings.ts';
 import { reviewChange } from './review-change.ts';
 import type { Session } from './session.ts';
@@ -235,25 +237,34 @@ const escapeTargetNames = (text: string, { targets }: OperationFieldsFragment): 
     .filter(({ name }) => hasControlCharacters(name))
     .reduce((escaped, { name }) => escaped.replaceAll(name, () => toSingleLine(name)), text);
 
+type ResultLines<Payload> = (operation: OperationFieldsFragment, payload: Payload) => readonly string[];
+
 /**
  * Prints the result of an action.
- * @param lines the output that Docker would print; used only on success
+ * @param getLines the output that Docker would print; used only on success
  */
 export const reportResult = async <Payload>(
   session: Session,
   { operation, payload, printedWarnings }: ActionResult<Payload>,
-  lines: (operation: OperationFieldsFragment, answer: Payload) => readonly string[] = () => [],
+  getLines: ResultLines<Payload> = () => [],
 ): Promise<ExitStatus> => {
   const status = exitStatusFromOperation(operation);
   const warnings = listWarningsToPrint(operation);
   if (status === 'succeeded') printWarnings(session, warnings, printedWarnings);
   if (session.format === 'json') session.out(formatJson(payload));
+  else if (status === 'succeeded' && operation.dryRun) session.out(describeDryRun(operation, !session.quiet));
   else if (status === 'succeeded') {
-    if (operation.dryRun) session.out(describeDryRun(operation, !session.quiet));
-    else for (const line of lines(operation, payload)) session.out(escapeTargetNames(line, operation));
+    const lines = getLines(operation, payload);
+    const summary = session.isPretty.out ? await summarizeSuccess(session, operation, lines) : null;
+    if (summary) session.summarizedIds.add(operation.id);
+    for (const line of summary ?? lines.map((text) => escapeTargetNames(text, operation))) session.out(line);
   }
   if (status === 'succeeded') return status;
-  session.err(formatFailureCauses(operation).join('\n'));
+  if (operation.state === 'REFUSED' && session.isPretty.err && !session.verbose) {
+    printShortRefusal(session, operation, printedWarnings);
+    return status;
+  }
+  for (const line of formatFailureCauses(operation)) session.err(line);
   await printFailedTaskLogs(session, operation);
   for (const line of formatFailureAdvice(operation)) session.err(line);
   printWarnings(session, warnings, printedWarnings);
@@ -264,7 +275,9 @@ export const reportResult = async <Payload>(
 /** Says that a command found everything as requested. Standard output stays as Docker prints it. */
 export const reportUnchanged = (session: Session, operations: readonly OperationFieldsFragment[]): void => {
   const isUnchanged = operations.every(({ unchanged, dryRun }) => unchanged && !dryRun);
-  if (isUnchanged && !session.quiet && session.format !== 'json') session.err('Nothing changed.');
+  const isStated = operations.every(({ id }) => session.summarizedIds.has(id));
+  if (isUnchanged && !isStated && !session.quiet && session.format !== 'json')
+    session.err('Nothing changed.');
 };
 
 export const listTargetNames = ({ targets }: OperationFieldsFragment): string[] =>
@@ -276,7 +289,7 @@ export const runAction = async <Input extends CommonInput, Payload extends Mutat
   document: ActionDocument<Input, Payload>,
   actionInput: Omit<Input, keyof CommonInput>,
   options: ActionOptions,
-  lines?: (operation: OperationFieldsFragment, answer: Payload) => readonly string[],
+  lines?: ResultLines<Payload>,
 ): Promise<ExitStatus> => {
   const result = await performAction(session, document, actionInput, options);
   const status = await reportResult(session, result, lines);

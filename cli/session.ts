@@ -3,6 +3,7 @@ import type { SkepClient, TypedDocument } from '../client/client.ts';
 import { toPrintable, toSingleLine } from '../shared/printable.ts';
 import { inferServerAge, type ServerAge } from './older-server.ts';
 import { scrubSecrets } from './output/scrub.ts';
+import { renderText, type StyledText, styleLabel, supportsColors } from './output/style.ts';
 import { getPlaintextWarning, type Settings } from './settings.ts';
 import { withLargestFiles } from './too-large.ts';
 import { createTransport, type Transport } from './transport.ts';
@@ -19,10 +20,18 @@ export type Session = {
   quiet: boolean;
   /** Whether standard error is a terminal, where a progress bar can be drawn. */
   isTerminal: boolean;
+  /** Which streams a person reads. These get summaries and colours; the others keep the output that scripts parse. */
+  isPretty: { out: boolean; err: boolean };
+  /** Prints all of a refusal, also to a person. */
+  verbose: boolean;
+  /** The arguments of the command, without its options. */
+  args: readonly string[];
+  /** The ids of the operations whose summary was printed. */
+  summarizedIds: Set<string>;
   /** Aborted by Ctrl-C. */
   signal: AbortSignal;
-  out(text: string): void;
-  err(text: string): void;
+  out(text: StyledText): void;
+  err(text: StyledText): void;
   /** Prints a suggested next step. It is suppressed with --quiet, JSON or a template. */
   hint(text: string): void;
   request<Data, Variables extends object>(
@@ -40,10 +49,24 @@ export type Session = {
   close(): Promise<void>;
 };
 
+type SessionOptions = Pick<Session, 'format' | 'template' | 'quiet' | 'signal'> &
+  Partial<Pick<Session, 'verbose' | 'args'>> & {
+    /** Whether the user has left the choice of the format to `skep`. */
+    allowsPretty?: boolean;
+  };
+
 export const openSession = (
   settings: Settings,
-  { format, template, quiet, signal }: Pick<Session, 'format' | 'template' | 'quiet' | 'signal'>,
+  { format, template, quiet, signal, verbose = false, args = [], allowsPretty = false }: SessionOptions,
 ): Session => {
+  // Some CI systems run their jobs on a terminal.
+  const isPrettyStream = ({ isTTY }: NodeJS.WriteStream): boolean =>
+    allowsPretty && !settings.isCi && isTTY === true;
+  const isPretty = { out: isPrettyStream(process.stdout), err: isPrettyStream(process.stderr) };
+  const hasColors = {
+    out: isPretty.out && supportsColors(process.stdout),
+    err: isPretty.err && supportsColors(process.stderr),
+  };
   let clientPromise: Promise<SkepClient> | undefined;
   // The client is loaded lazily, because `skep --help` needs no connection.
   const getClient = (): Promise<SkepClient> => {
@@ -64,7 +87,10 @@ export const openSession = (
     })();
     return clientPromise;
   };
-  const err = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);
+  const err = (text: StyledText): void => {
+    const styled = typeof text === 'string' && hasColors.err ? styleLabel(text) : text;
+    process.stderr.write(`${renderText(styled, scrubSecrets, hasColors.err)}\n`);
+  };
   const transport = createTransport(settings, err);
   let serverAge: ServerAge = 0;
   const adaptDocument = async <Data, Variables>(
@@ -89,8 +115,12 @@ export const openSession = (
     ...(template !== undefined && { template }),
     quiet,
     isTerminal: process.stderr.isTTY === true,
+    isPretty,
+    verbose,
+    args,
+    summarizedIds: new Set(),
     signal,
-    out: (text) => void process.stdout.write(`${toPrintable(text)}\n`),
+    out: (text) => void process.stdout.write(`${renderText(text, toPrintable, hasColors.out)}\n`),
     err,
     hint: (text) => {
       if (!quiet && format === 'table' && template === undefined) err(`Hint: ${toSingleLine(text)}`);

@@ -6,8 +6,8 @@ const deployStack = 'skep stack deploy -c FILE STACK';
 
 /** Each alternative, with the names that docker, kubectl and other tools have for the same job. */
 export const commandAlternatives: Readonly<Record<string, readonly string[]>> = {
-  'skep problems': ['status', 'health', 'doctor', 'alerts'],
-  'skep problems or skep cluster show': ['cluster status', 'cluster health', 'swarm status'],
+  'skep problems': ['health', 'doctor', 'alerts'],
+  'skep status or skep cluster show': ['cluster status', 'cluster health', 'swarm status'],
   'skep cluster ls or skep host ls': ['info', 'cluster-info'],
   'skep audit -f or skep watch nodes': ['events'],
   'skep audit': ['audit ls', 'audit log'],
@@ -43,15 +43,8 @@ export const commandAlternatives: Readonly<Record<string, readonly string[]>> = 
   [`${deployStack} --dry-run`]: ['diff', 'stack diff', 'stack plan'],
   'skep repo sync REPOSITORY STACK': ['stack sync'],
   'skep node update --availability pause NODE': ['cordon', 'node cordon', 'node pause'],
-  'skep node update --availability active NODE': [
-    'undrain',
-    'uncordon',
-    'node uncordon',
-    'node activate',
-    'node resume',
-    'node undrain',
-  ],
-  'skep node update --label-add KEY=VALUE NODE': ['label', 'node label'],
+  'skep node activate NODE': ['undrain', 'uncordon', 'node uncordon', 'node resume', 'node undrain'],
+  'skep node label NODE KEY=VALUE': ['label'],
   'skep host add, then skep swarm join --host HOST': ['node add', 'node create'],
   'skep swarm join --host HOST': ['join', 'node join', 'host join'],
   'skep swarm leave --host HOST': ['leave', 'node leave', 'host leave'],

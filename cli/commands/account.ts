@@ -26,7 +26,7 @@ import {
 } from '../grants.ts';
 import { lacksInvitations } from '../older-server.ts';
 import { withCreatorOnTerminal } from '../output/creator-column.ts';
-import { type Column, formatTimeAgo, printList } from '../output/print.ts';
+import { type Column, formatTimeAgo, formatTimeFor, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { parseRole, resolvePermissions } from '../permissions.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
@@ -141,7 +141,7 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
           existing
             ? `The account ${existing.name} already exists. The link sets its password.`
             : `Created the account ${name}${grant || role ? '' : ' as a viewer'}.`,
-          `Send this link only to ${name}. It works once, until ${expiresAt}.`,
+          `Send this link only to ${name}. It works once, until ${formatTimeFor(session.isPretty.err, expiresAt)}.`,
         ]),
       );
     },

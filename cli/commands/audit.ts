@@ -1,6 +1,6 @@
 // `skep audit`: lists, follows and verifies the audit log.
 
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { toSingleLine } from '../../shared/printable.ts';
 import { toActionFilter } from '../action-filter.ts';
 import { formatTargets } from '../cli-wording.ts';
@@ -17,6 +17,7 @@ import {
 import { lacksMachineFilter } from '../older-server.ts';
 import {
   createStepFolder,
+  formatStyledSummary,
   formatSummary,
   isSummarized,
   readLastRecords,
@@ -101,6 +102,7 @@ type AuditOptions = {
   last?: number;
   follow?: boolean;
   summary?: boolean;
+  records?: boolean;
 };
 
 export const addAudit = (runtime: CliRuntime, program: Command): void => {
@@ -113,6 +115,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       examples: [
         'audit --node cloud02 --since 2h',
         'audit --stack shop --summary',
+        'audit --records --last 10',
         'audit --action promoteNodes --outcome REFUSED',
         'audit -f --format json',
         'audit verify',
@@ -138,7 +141,12 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
           `number of records; default ${defaultCount}, or all with --since`,
           parsePositiveCount,
         )
-        .option('--summary', 'one sentence for each change, with old and new values')
+        .option('--summary', 'one sentence for each change, with all old and new values')
+        .addOption(
+          new Option('--records', 'the table of all records, with sign-ins; the default in a pipe').conflicts(
+            'summary',
+          ),
+        )
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {
       const cluster = await getSelectedClusterId(session);
@@ -154,7 +162,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         actor: actor === undefined ? undefined : await resolveActorId(session, actor),
       };
       const { machine, target } = await resolveMachine(session, options, cluster);
-      const { summary = false } = options;
+      const summary = options.summary ?? (session.isPretty.out && !options.records);
       let filter: AuditFilter = { ...(summary ? toSummaryFilter(conditions) : conditions), machine };
       const printsSentences =
         summary && session.format !== 'json' && !session.quiet && session.template === undefined;
@@ -179,22 +187,32 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       });
       const noteOlderRecords = (): void => {
         if (hasOlder && options.last === undefined)
-          session.err(`Only the last ${count} records are shown. For more, use --since or --last.`);
+          session.err(
+            `Only the last ${count} ${printsSentences && session.isPretty.out ? 'changes' : 'records'} are shown. For more, use --since or --last.`,
+          );
       };
       if (eventCursor === undefined && !printsSentences) {
         printList(
-          session,
+          // Records keep their exact times.
+          { ...session, isPretty: { ...session.isPretty, out: false } },
           records.map(toRow),
           summary ? [...columns, ['SUMMARY', (row) => row.summary ?? '']] : columns,
         );
         noteOlderRecords();
         return 'succeeded';
       }
-      const printRecord = (record: AuditRecordFieldsFragment): void =>
-        session.out(
-          session.format === 'json' ? formatJson(toRow(record), 0) : formatRecordLine(toRow(record)),
-        );
+      const printRecord = (record: AuditRecordFieldsFragment): void => {
+        if (session.format === 'json') session.out(formatJson(toRow(record), 0));
+        else if (printsSentences && session.isPretty.out)
+          session.out([
+            ...formatStyledSummary(record, options.summary ? 'full' : 'brief'),
+            { text: steps.formatHint(record), style: 'dim' },
+          ]);
+        else session.out(formatRecordLine(toRow(record)));
+      };
       for (const record of records) printRecord(record);
+      if (records.length === 0 && printsSentences && session.isPretty.out && !options.follow)
+        session.err('No changes found. To see all records, add --records.');
       noteOlderRecords();
       if (eventCursor === undefined) return 'succeeded';
       let lastSeq = records.at(-1)?.seq ?? 0;

@@ -84,8 +84,13 @@ export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => 
         caDigest: options.caDigest,
         ...toProtectionInput(options),
       };
-      const { operation, payload } = await performAction(session, AdoptClusterDocument, input, options);
-      const result = { operation, payload: { ...payload, adoptionReport } };
+      const { operation, payload, printedWarnings } = await performAction(
+        session,
+        AdoptClusterDocument,
+        input,
+        options,
+      );
+      const result = { operation, payload: { ...payload, adoptionReport }, printedWarnings };
       const status = await reportResult(session, result, () => [options.name ?? name]);
       reportUnchanged(session, [operation]);
       // Scripts read the name of the adopted cluster from standard output.

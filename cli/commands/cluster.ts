@@ -7,7 +7,6 @@ import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.
 import {
   ClusterDetailsDocument,
   type ClusterDetailsQuery,
-  type ClusterFieldsFragment,
   ClustersDocument,
   DataProtectionDocument,
   DissolveClusterDocument,
@@ -18,7 +17,8 @@ import {
 } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
 import { lacksDataProtection, lacksProtectionLevel } from '../older-server.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
+import { clusterColumns, formatClusterState } from '../output/cluster-columns.ts';
+import { capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
@@ -27,23 +27,6 @@ import { addClusterRebuild } from './cluster-rebuild.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 import { addRebalance } from './rebalance.ts';
 import { addWhatIf } from './what-if.ts';
-
-/**
- * Having few managers is a valid choice, so AT_RISK alone is not shown as a problem, unlike a service without
- * tasks. `skep problems` has the details.
- */
-const formatState = ({ state, isHealthy }: Pick<ClusterFieldsFragment, 'state' | 'isHealthy'>): string =>
-  state !== 'HEALTHY' && state !== 'AT_RISK' ? capitalize(state) : isHealthy ? 'Healthy' : 'Has problems';
-
-const columns: Column<ClusterFieldsFragment>[] = [
-  ['ID', ({ id }) => id],
-  ['NAME', ({ name }) => name],
-  ['STATE', formatState],
-  ['NODES', ({ counts }) => `${counts.ready}/${counts.nodes}`],
-  ['MANAGERS', ({ quorum }) => `${quorum.reachable}/${quorum.managers}`],
-  ['CAN LOSE', ({ quorum }) => (quorum.tolerates < 0 ? 'quorum lost' : String(quorum.tolerates))],
-  ['ADOPTED', ({ adoptedAt }) => (adoptedAt === null ? 'no' : formatTimeAgo(adoptedAt))],
-];
 
 type ClusterDetails = NonNullable<ClusterDetailsQuery['cluster']>;
 
@@ -82,7 +65,7 @@ const formatCluster = (
   [
     `ID:\t\t\t${cluster.id}`,
     `Name:\t\t\t${cluster.name}`,
-    `State:\t\t\t${formatState(cluster)}`,
+    `State:\t\t\t${formatClusterState(cluster)}`,
     `Nodes:\t\t\t${cluster.counts.nodes}, ${cluster.counts.ready} ready, ${cluster.counts.active} active`,
     `Managers:\t\t${cluster.quorum.managers}, ${cluster.quorum.reachable} reachable, ${cluster.quorum.tolerates < 0 ? 'quorum lost' : `${cluster.quorum.tolerates} can fail`}`,
     ...(cluster.quorum.advice ? [`Advice:\t\t\t${translateLegacyText(cluster.quorum.advice)}`] : []),
@@ -114,7 +97,7 @@ export const addCluster = (runtime: CliRuntime, program: Command): void => {
     noOptions,
     async (session) => {
       const { clusters } = await session.request(ClustersDocument, {});
-      printList(session, clusters, columns);
+      printList(session, clusters, clusterColumns);
       if (clusters.length === 0) session.hint(noClusterHint);
       return 'succeeded';
     },

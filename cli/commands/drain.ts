@@ -22,17 +22,19 @@ const deadlineOption = (description: string) =>
 const gracefulDescription =
   'move tasks by their update policy before the drain; never leave local data behind';
 
-export const addDrain = (runtime: CliRuntime, program: Command): void => {
+/** @param parent the program, or the group `node` */
+export const addDrain = (runtime: CliRuntime, parent: Command): void => {
+  const name = parent.parent ? 'node drain' : 'drain';
   addSubcommand<{ deadline?: number; parallel?: boolean; graceful?: boolean }>(
     runtime,
-    program,
+    parent,
     'drain <node...>',
     {
       summary: 'Drain nodes and wait until they are empty',
       isAction: true,
       examples: [
-        "drain cloud02 --graceful --deadline 10m --reason 'new disks'",
-        'drain cloud02 cloud03 --parallel --dry-run',
+        `${name} cloud02 --graceful --deadline 10m --reason 'new disks'`,
+        `${name} cloud02 cloud03 --parallel --dry-run`,
       ],
     },
     (command) =>

@@ -18,7 +18,7 @@ import {
   RevokeHostDocument,
   UpdateAgentsDocument,
 } from '../generated/documents.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
+import { type Column, capitalize, formatTimeAgo, formatTimeFor, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { fetchAllHosts, getHostAddress, resolveHost, resolveHostToRemove } from '../resolve-names.ts';
 import { listTargetNames, performAction, reportResult, runAction } from '../run-action.ts';
@@ -157,7 +157,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       const result = await performAction(session, AddHostsDocument, input, options, { secret: true });
       return reportResult(session, result, (_, { installCommand, enrolment }) =>
         outputSecret(session, installCommand ?? null, options.output, [
-          `Run this as root on ${hosts === undefined && !options.join ? 'the host' : `each host, at most ${hosts ?? enrolment?.hostsLeft}`}. Valid until ${enrolment?.expiresAt}.`,
+          `Run this as root on ${hosts === undefined && !options.join ? 'the host' : `each host, at most ${hosts ?? enrolment?.hostsLeft}`}. Valid until ${formatTimeFor(session.isPretty.err, enrolment?.expiresAt)}.`,
           ...(enrolment?.join
             ? [
                 `Each host joins ${formatJoinSettings(enrolment.join)} as a worker.`,
@@ -200,7 +200,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       });
       return reportResult(session, result, (_, { secret, enrolment, command }) =>
         outputSecret(session, secret, options.output, [
-          `Valid for one agent until ${enrolment?.expiresAt}.`,
+          `Valid for one agent until ${formatTimeFor(session.isPretty.err, enrolment?.expiresAt)}.`,
           'Save it on the host in a file that only root can read, and start the agent:',
           sh`    SKEP_AGENT_SERVER=${parseServerUrl(command)} SKEP_AGENT_ENROLMENT_FILE=FILE skep-agent`,
           `Or run this in a checkout of Skep, with the file as standard input: ${command}`,

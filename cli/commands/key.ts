@@ -20,7 +20,7 @@ import {
   resolveGrants,
 } from '../grants.ts';
 import { creatorColumn } from '../output/creator-column.ts';
-import { type Column, formatTimeAgo, printList } from '../output/print.ts';
+import { type Column, formatTimeAgo, formatTimeFor, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { parseRole, resolvePermissions } from '../permissions.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
@@ -125,7 +125,7 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
       const result = await performAction(session, CreateApiKeyDocument, input, options, { secret: true });
       return reportResult(session, result, (_, { key: secret, apiKey }) =>
         outputSecret(session, secret, options.output, [
-          `Key ${apiKey?.name} (${apiKey?.id}) is valid until ${apiKey?.expiresAt}. It is not shown again.`,
+          `Key ${apiKey?.name} (${apiKey?.id}) is valid until ${formatTimeFor(session.isPretty.err, apiKey?.expiresAt)}. It is not shown again.`,
         ]),
       );
     },

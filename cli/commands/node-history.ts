@@ -18,7 +18,7 @@ import {
   ObservationGapsDocument,
 } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
-import { type Column, printList } from '../output/print.ts';
+import { type Column, formatTimeFor, printList } from '../output/print.ts';
 import { fetchFirstNodes, fetchLimitedNodes, type Page } from '../pagination.ts';
 import { getSelectedClusterId, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
@@ -112,7 +112,7 @@ const warnOfUnreadableClusters = async (
   for (const { id, name, state, staleSince } of clusters)
     if (staleSince && state !== 'DISSOLVED' && isRelevant(id))
       session.err(
-        `Warning: The list may be incomplete, because Skep has not seen ${name} since ${staleSince}.`,
+        `Warning: The list may be incomplete, because Skep has not seen ${name} since ${formatTimeFor(session.isPretty.err, staleSince)}.`,
       );
 };
 
@@ -144,7 +144,9 @@ const warnOfGaps = async (
       `  ${gaps.length - maxPrintedGaps} earlier: add --until ${quoteForShell(oldestPrinted.startedAt)}`,
     );
   for (const { startedAt, endedAt, summary } of gaps.slice(0, maxPrintedGaps).reverse())
-    session.err(`  ${startedAt} to ${endedAt ?? 'now'}  ${toSingleLine(summary)}`);
+    session.err(
+      `  ${formatTimeFor(session.isPretty.err, startedAt)} to ${formatTimeFor(session.isPretty.err, endedAt ?? 'now')}  ${toSingleLine(summary)}`,
+    );
 };
 
 /** The server also finds a machine that is gone, but not by the start of an id. */

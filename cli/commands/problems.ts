@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { toSingleLine } from '../../shared/printable.ts';
 import { capitalizeUnlessName } from '../../shared/wording.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
+import type { ExitStatus } from '../exit-codes.ts';
 import {
   ClusterNamesDocument,
   ProblemChangedDocument,
@@ -12,7 +13,8 @@ import {
 } from '../generated/documents.ts';
 import { formatStep, formatStepText, type Step } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
-import { formatTable, formatTimeAgo } from '../output/print.ts';
+import { formatStyledTable, formatTimeAgo, formatTimeFor } from '../output/print.ts';
+import { joinLines, type StyledText } from '../output/style.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 
@@ -23,9 +25,10 @@ import type { Session } from '../session.ts';
 const formatProblems = (
   all: readonly ProblemFieldsFragment[],
   clusterNames: ReadonlyMap<string | null, string>,
-): string => {
+  isPretty: boolean,
+): StyledText => {
   const problems = all.filter(({ causedById }) => causedById === null);
-  const [header = '', ...rows] = formatTable(
+  const [header = '', ...rows] = formatStyledTable(
     ['SEVERITY', 'PROBLEM', 'SINCE', ...(clusterNames.size > 0 ? ['CLUSTER'] : [])],
     problems.map(({ severity, isPlanned, what, since, clusterId }) => [
       isPlanned ? 'planned' : severity.toLowerCase(),
@@ -33,7 +36,7 @@ const formatProblems = (
       formatTimeAgo(since),
       clusterNames.get(clusterId) ?? '',
     ]),
-  ).split('\n');
+  );
   const formatStepLines = (step: Step): string[] =>
     step.command ? [`${formatStepText(step)}:`, `  ${step.command}`] : [`${formatStepText(step)}.`];
   const details = problems.map(
@@ -41,7 +44,7 @@ const formatProblems = (
       [
         `${capitalizeUnlessName(cause, [subject.name])}.`,
         ...(isPlanned ? ['This is part of a running maintenance.'] : []),
-        ...(silencedUntil ? [`Silenced until ${silencedUntil}.`] : []),
+        ...(silencedUntil ? [`Silenced until ${formatTimeFor(isPretty, silencedUntil)}.`] : []),
         ...(symptoms.length > 0 ? ['As a result:'] : []),
         ...symptoms.map(({ what, summary }) => `  ${what}${summary ? `: ${summary}` : ''}`),
         ...formatStepLines(nextStep),
@@ -53,7 +56,7 @@ const formatProblems = (
           : []),
       ].map((line) => `           ${toSingleLine(line)}`),
   );
-  return [header, ...rows.flatMap((row, index) => [row, ...(details[index] ?? [])])].join('\n');
+  return joinLines([header, ...rows.flatMap((row, index) => [row, ...(details[index] ?? [])])]);
 };
 
 /** Returns no names unless the list mixes several clusters. */
@@ -69,12 +72,14 @@ const fetchClusterNames = async (
 const labelByChangeKind = { ADDED: 'new', UPDATED: 'changed', REMOVED: 'over' } as const;
 
 /** Problems of the server concern every cluster. */
-const isSelected = ({ clusterId, subject }: ProblemFieldsFragment, cluster: string | undefined): boolean =>
-  cluster === undefined || clusterId === cluster || subject.kind === 'SERVER';
+export const isProblemOfCluster = (
+  { clusterId, subject }: ProblemFieldsFragment,
+  cluster: string | undefined,
+): boolean => cluster === undefined || clusterId === cluster || subject.kind === 'SERVER';
 
 const watchProblems = async (session: Session, cluster: string | undefined, after: string): Promise<void> => {
   for await (const { problemChanged: event } of session.subscribe(ProblemChangedDocument, {}, { after })) {
-    if (!isSelected(event.problem, cluster)) continue;
+    if (!isProblemOfCluster(event.problem, cluster)) continue;
     const { severity, what, cause, nextStep } = event.problem;
     const detail = event.kind === 'REMOVED' ? '' : `: ${cause}. ${formatStep(nextStep)}`;
     session.out(
@@ -86,6 +91,20 @@ const watchProblems = async (session: Session, cluster: string | undefined, afte
     );
   }
 };
+
+export const printProblems = async (
+  session: Session,
+  problems: readonly ProblemFieldsFragment[],
+): Promise<void> => {
+  if (session.quiet) for (const { id } of problems) session.out(toSingleLine(id));
+  else if (session.format === 'json') session.out(formatJson(problems));
+  else if (problems.length === 0) session.out('No problems.');
+  else
+    session.out(formatProblems(problems, await fetchClusterNames(session, problems), session.isPretty.out));
+};
+
+export const getProblemsStatus = (problems: readonly ProblemFieldsFragment[]): ExitStatus =>
+  problems.some(({ severity }) => severity !== 'NOTE') ? 'differs' : 'succeeded';
 
 export const addProblems = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{ watch?: boolean }>(
@@ -100,13 +119,10 @@ export const addProblems = (runtime: CliRuntime, program: Command): void => {
     async (session, _, options) => {
       const cluster = await getSelectedClusterId(session);
       const { problems: all, eventCursor } = await session.request(ProblemsDocument, {});
-      const problems = all.filter((problem) => isSelected(problem, cluster));
-      if (session.quiet) for (const { id } of problems) session.out(toSingleLine(id));
-      else if (session.format === 'json') session.out(formatJson(problems));
-      else if (problems.length === 0) session.out('No problems.');
-      else session.out(formatProblems(problems, await fetchClusterNames(session, problems)));
+      const problems = all.filter((problem) => isProblemOfCluster(problem, cluster));
+      await printProblems(session, problems);
       if (options.watch) await watchProblems(session, cluster, eventCursor);
-      return problems.some(({ severity }) => severity !== 'NOTE') ? 'differs' : 'succeeded';
+      return getProblemsStatus(problems);
     },
   );
 };

@@ -8,7 +8,7 @@ import {
   type SilenceFieldsFragment,
   SilencesDocument,
 } from '../generated/documents.ts';
-import { type Column, printList } from '../output/print.ts';
+import { type Column, formatTimeFor, printList } from '../output/print.ts';
 import { getSelectedClusterId, resolveCluster, resolveProblem, resolveSilence } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
@@ -81,7 +81,11 @@ export const addSilence = (runtime: CliRuntime, program: Command): void => {
         options,
         (_, { silence: created }) => {
           if (!created) return [];
-          return [session.quiet ? created.id : `Silenced until ${created.until}: ${created.subjectName}`];
+          return [
+            session.quiet
+              ? created.id
+              : `Silenced until ${formatTimeFor(session.isPretty.out, created.until)}: ${created.subjectName}`,
+          ];
         },
       );
     },

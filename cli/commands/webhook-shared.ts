@@ -4,7 +4,7 @@ import { sh } from '../../shared/shell-quote.ts';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { RotateWebhookSecretDocument } from '../generated/documents.ts';
-import { capitalize } from '../output/print.ts';
+import { capitalize, formatTimeFor } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
@@ -62,7 +62,9 @@ export const addRotateSecret = (
       return reportResult(session, result, (_, { secret, webhook: saved }) =>
         outputSecret(session, secret, options.output, [
           `${capitalize(argument)} ${name} has a new secret. It is not shown again.`,
-          ...(saved?.secretsUntil ?? []).map((until) => `An old secret stays valid until ${until}.`),
+          ...(saved?.secretsUntil ?? []).map(
+            (until) => `An old secret stays valid until ${formatTimeFor(session.isPretty.err, until)}.`,
+          ),
         ]),
       );
     },

@@ -70,10 +70,11 @@ export const addNodeUpdate = (runtime: CliRuntime, node: Command): void => {
       const actions = changes.map((perform) => async () => {
         const result = await perform();
         operations.push(result.operation);
-        return reportResult(session, result);
+        // A person gets the summary of each change, and a script the names, once.
+        return reportResult(session, result, () => (session.isPretty.out ? names : []));
       });
       const status = await runInSequence(session, options, actions);
-      if (status === 'succeeded' && !options.dryRun && session.format === 'table')
+      if (status === 'succeeded' && !options.dryRun && session.format === 'table' && !session.isPretty.out)
         for (const name of names) session.out(name);
       reportUnchanged(session, operations);
       return status;

@@ -1,11 +1,14 @@
-// `skep audit --summary`: selects the records that are changes, and formats each as a sentence.
+// The sentences of `skep audit`: selects the records that are changes, and formats each as a sentence.
 import {
   appendValues,
   formatRecordActor,
   isChange,
   summarizeRecord,
 } from '../../shared/activity/describe-record.ts';
+import type { Verbosity } from '../../shared/activity/summarize-values.ts';
 import { isMutation } from '../../shared/activity/verbs.ts';
+import { formatTime } from '../../shared/format-time.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { getOwnReason } from '../../shared/step-reason.ts';
 import {
@@ -15,6 +18,8 @@ import {
 } from '../generated/documents.ts';
 import { fetchLimitedNodes } from '../pagination.ts';
 import type { Session } from '../session.ts';
+import { getStateStyle } from './state-style.ts';
+import type { Span } from './style.ts';
 
 type AuditRecord = AuditRecordFieldsFragment;
 
@@ -65,18 +70,30 @@ export const readLastRecords = async (
 };
 
 /** Servers up to 0.3.0 return no sentences. */
-const getSentence = (record: AuditRecord): string => {
-  const { text, values } = record.summaryParts ?? summarizeRecord(record, 'full');
+const getSentence = (record: AuditRecord, verbosity: Verbosity): string => {
+  const { summaryParts: parts } = record;
+  if (parts) return appendValues(parts.text, verbosity === 'full' ? parts.values : parts.briefValues);
+  const { text, values } = summarizeRecord(record, verbosity);
   return appendValues(text, values);
 };
 
-export const formatSummary = (record: AuditRecord): string => {
-  const { outcome, phase, failure } = record;
+const formatChange = (record: AuditRecord, verbosity: Verbosity): string => {
   const reason = getOwnReason(record);
-  const hasFailed = phase === 'DENIED' || (outcome !== null && outcome !== 'SUCCEEDED');
-  return [
-    `${formatRecordActor(record)} ${getSentence(record)}`,
-    reason ? `: "${reason}"` : '',
-    hasFailed ? ` [${[outcome ?? phase, failure?.code].filter(Boolean).join(' ')}]` : '',
-  ].join('');
+  return `${formatRecordActor(record)} ${getSentence(record, verbosity)}${reason ? `: "${reason}"` : ''}`;
 };
+
+/** Returns an empty text for a success. */
+const formatOutcome = ({ outcome, phase, failure }: AuditRecord): string => {
+  const hasFailed = phase === 'DENIED' || (outcome !== null && outcome !== 'SUCCEEDED');
+  return hasFailed ? ` [${[outcome ?? phase, failure?.code].filter(Boolean).join(' ')}]` : '';
+};
+
+export const formatSummary = (record: AuditRecord): string =>
+  formatChange(record, 'full') + formatOutcome(record);
+
+/** The line that a person reads. */
+export const formatStyledSummary = (record: AuditRecord, verbosity: Verbosity): Span[] => [
+  { text: formatTime(record.at), style: 'dim' },
+  `  ${toSingleLine(formatChange(record, verbosity))}`,
+  { text: formatOutcome(record), style: getStateStyle(record.outcome ?? record.phase) },
+];

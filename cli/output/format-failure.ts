@@ -85,35 +85,50 @@ export const formatFailureCauses = (operation: Operation): string[] => {
   return guards.length === 0 ? lines : [...lines, ...formatManagerLines(operation)];
 };
 
-/** The lines that say what to do. */
-export const formatFailureAdvice = (operation: Operation): string[] => {
-  const { id, state, failure, guards, targets, dryRun } = operation;
+/** The findings whose steps say what to do, the best first. */
+export const listAdviceFindings = (operation: Operation): Finding[] => {
+  const { failure, targets } = operation;
   const blocking = listBlockingGuards(operation);
   const failed = targets.flatMap((target) => (target.state === 'FAILED' && target.failure) || []);
   // The hint of a refusal by guards is the API's override. Its steps are those of the guards, the safe ones first.
-  const findings: Finding[] = getOwnFailure(operation)
+  return getOwnFailure(operation)
     ? [failure ?? [], blocking, failed].flat()
     : [failure ? { ...failure, hint: null } : [], blocking].flat();
-  const lines = [...new Set(findings.flatMap(formatSteps))];
-  if (blocking.length > 0) {
-    // The next call needs the earlier overrides too.
-    const names = [...new Set(guards.map(({ guard }) => toKebabCase(guard)))].join(',');
-    lines.push(sh`To do it anyway: --override ${names} --reason '…'`);
-  }
+};
+
+/** Returns null unless a safety check has refused the operation. */
+export const formatOverride = (operation: Operation): string | null => {
+  if (listBlockingGuards(operation).length === 0) return null;
+  // The next call needs the earlier overrides too.
+  const names = [...new Set(operation.guards.map(({ guard }) => toKebabCase(guard)))].join(',');
+  return sh`To do it anyway: --override ${names} --reason '…'`;
+};
+
+/** The lines that say what to do. */
+export const formatFailureAdvice = (operation: Operation): string[] => {
+  const { id, state, dryRun } = operation;
+  const lines = [...new Set(listAdviceFindings(operation).flatMap(formatSteps))];
+  const override = formatOverride(operation);
+  if (override !== null) lines.push(override);
   if (!dryRun && isOpen(state))
     lines.push(sh`The operation continues. Follow it: skep op wait ${id}; cancel it: skep op cancel ${id}`);
   return lines;
 };
 
+export const listFailureCodes = (operation: Operation): string[] => {
+  const { failure, targets } = operation;
+  const codes = [failure, ...targets.map((target) => target.failure)].flatMap((each) => each?.code ?? []);
+  return codes.length === 0 ? [] : [...codes, ...listBlockingGuards(operation).map(({ guard }) => guard)];
+};
+
 /** The last lines: the operation's id and its codes. */
 export const formatFailureCodes = (operation: Operation): string[] => {
-  const { id, state, failure, targets, dryRun } = operation;
-  const blocking = listBlockingGuards(operation);
-  const lines = dryRun ? [] : [`Operation: ${id}`];
-  const codes = [failure, ...targets.map((target) => target.failure)].flatMap((each) => each?.code ?? []);
-  if (codes.length > 0)
-    lines.push(`${formatCodes([...codes, ...blocking.map(({ guard }) => guard)])} (${state})`);
-  return lines;
+  const { id, state, dryRun } = operation;
+  const codes = listFailureCodes(operation);
+  return [
+    ...(dryRun ? [] : [`Operation: ${id}`]),
+    ...(codes.length > 0 ? [`${formatCodes(codes)} (${state})`] : []),
+  ];
 };
 
 export const describeFailure = (operation: Operation): string =>

@@ -1,26 +1,56 @@
 // Prints tables in Docker's plain style, and JSON for scripts.
 
+import { formatTime } from '../../shared/format-time.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { capitalize as capitalizeText, formatEnum, plural } from '../../shared/wording.ts';
 import type { Session } from '../session.ts';
 import { formatJson } from './format-json.ts';
+import { getCellStyle } from './state-style.ts';
+import { joinLines, type Span, type StyledText } from './style.ts';
 import { renderRowsWithTemplate } from './template-rows.ts';
+
+const columnGap = '   ';
+
+const getColumnWidths = (headings: readonly string[], rows: readonly (readonly string[])[]): number[] =>
+  headings.map((title, index) => Math.max(title.length, ...rows.map((row) => row[index]?.length ?? 0)));
+
+const padRow = (row: readonly string[], widths: readonly number[]): string =>
+  row
+    .map((cell, index) => cell.padEnd(widths[index] ?? 0))
+    .join(columnGap)
+    .trimEnd();
 
 /** Each column is as wide as its widest cell. Columns are three spaces apart, without borders or colors. */
 export const formatTable = (headings: readonly string[], rawRows: readonly (readonly string[])[]): string => {
   const rows = rawRows.map((row) => row.map(toSingleLine));
-  const widths = headings.map((title, index) =>
-    Math.max(title.length, ...rows.map((row) => row[index]?.length ?? 0)),
-  );
-  return [headings, ...rows]
-    .map((row) =>
-      row
-        .map((cell, index) => cell.padEnd(widths[index] ?? 0))
-        .join('   ')
-        .trimEnd(),
-    )
-    .join('\n');
+  const widths = getColumnWidths(headings, rows);
+  return [headings, ...rows].map((row) => padRow(row, widths)).join('\n');
 };
+
+/** Returns the lines of `formatTable` with coloured states. The padding stays outside of the colours. */
+export const formatStyledTable = (
+  headings: readonly string[],
+  rawRows: readonly (readonly string[])[],
+): StyledText[] => {
+  const rows = rawRows.map((row) => row.map(toSingleLine));
+  const widths = getColumnWidths(headings, rows);
+  const styleRow = (row: readonly string[]): Span[] => {
+    const cells = row.slice(0, row.findLastIndex((cell) => cell !== '') + 1);
+    return cells.flatMap((text, index) => [
+      { text, style: getCellStyle(headings[index] ?? '', text) },
+      index === cells.length - 1
+        ? ''
+        : columnGap.padEnd((widths[index] ?? 0) - text.length + columnGap.length),
+    ]);
+  };
+  return [padRow(headings, widths), ...rows.map(styleRow)];
+};
+
+const isoTime = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
+
+/** A person reads a time in the form that the server's messages use. Any other text is returned as it is. */
+export const formatTimeFor = (isPretty: boolean, text: string | null | undefined): string =>
+  isPretty && text && isoTime.test(text) && !Number.isNaN(Date.parse(text)) ? formatTime(text) : String(text);
 
 export type Column<Row> = [title: string, cell: (row: Row) => string];
 
@@ -40,13 +70,12 @@ export const printList = <Row>(
       session.out(text);
   } else if (session.quiet) for (const row of rows) session.out(toSingleLine(formatQuiet(row)));
   else if (session.format === 'json') session.out(formatJson(rows));
-  else
-    session.out(
-      formatTable(
-        columns.map(([title]) => title),
-        rows.map((row) => columns.map(([, cell]) => cell(row))),
-      ),
-    );
+  else {
+    const isPretty = session.isPretty.out;
+    const headings = columns.map(([title]) => title);
+    const cells = rows.map((row) => columns.map(([, cell]) => formatTimeFor(isPretty, cell(row))));
+    session.out(isPretty ? joinLines(formatStyledTable(headings, cells)) : formatTable(headings, cells));
+  }
 };
 
 /** Formats an enum value as Docker's tables do: `READY` becomes `Ready`. */

@@ -2,7 +2,6 @@
 import { groupBy } from '../../shared/group-by.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
-import type { Session } from '../session.ts';
 import {
   type Finding,
   formatSteps,
@@ -44,6 +43,9 @@ const toBlocks = (warnings: readonly Warning[]): WarningBlock[] => {
   return blocks;
 };
 
+/** Counts the warnings as they are printed. */
+export const countWarnings = (warnings: readonly Warning[]): number => toBlocks(warnings).length;
+
 /** Without these, a user could rely on an unlock key that is outdated, or that no one has. */
 const codesShownWhenQuiet: ReadonlySet<string> = new Set([
   'UNLOCK_KEY_NOT_CONFIRMED',
@@ -51,7 +53,7 @@ const codesShownWhenQuiet: ReadonlySet<string> = new Set([
 ]);
 
 export const printWarnings = (
-  { quiet, err }: Pick<Session, 'quiet' | 'err'>,
+  { quiet, err }: { quiet: boolean; err(text: string): void },
   warnings: readonly Warning[],
   printed: PrintedWarnings = new Set(),
 ): void => {

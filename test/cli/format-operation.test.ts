@@ -104,7 +104,11 @@ it('states once what several warnings say about a service, with all their codes'
 
 it('prints the cause of a refusal and its steps before other warnings', async () => {
   const lines: string[] = [];
-  const session = { quiet: false, err: (text: string) => void lines.push(...text.split('\n')) };
+  const session = {
+    quiet: false,
+    isPretty: { out: false, err: false },
+    err: (text: string) => void lines.push(...text.split('\n')),
+  };
   await reportResult(session as Session, { operation: refused, payload: refused });
   expect(lines.flatMap((line) => /^[A-Z]\w+(?=:)/.exec(line) ?? [])).toEqual([
     'Error',

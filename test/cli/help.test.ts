@@ -123,10 +123,11 @@ it('loads only the command that a line names, also after the options for the ser
   ]);
 });
 
-it('the help starts with five everyday commands', () => {
+it('the help starts with everyday commands, first those for nodes', () => {
   const [, , section = ''] = helpOf(program).split('\n\n');
-  expect(section).toMatch(/^Everyday commands:(\n {2}skep .+){5}$/);
+  expect(section).toMatch(/^Everyday commands:(\n {2}skep node .+){4}(\n {2}skep .+){3}$/);
   expectValidCommands(section);
+  expect(program.commands[0]?.name()).toBe('node');
 });
 
 describe('a command that does not exist', () => {
@@ -145,8 +146,8 @@ describe('a command that does not exist', () => {
   };
 
   it.each([
-    ['status', 'skep problems'],
-    ['node drain web-1', 'skep drain NODE'],
+    ['health', 'skep problems'],
+    ['host drain web-1', 'skep drain NODE'],
     ['host decommission web-1', 'skep decommission NODE'],
     ['service exec web sh', 'skep exec TASK COMMAND'],
     ['deploy -c stack.yml shop', 'skep stack deploy -c FILE STACK'],
@@ -166,8 +167,11 @@ describe('a command that does not exist', () => {
     ['audit ls', 'skep audit'],
     ['cluster backup', 'skep backup'],
     ['restore', 'skep-server restore, on the server'],
-    ['--cluster one status', 'skep problems'],
-    ['undrain w1', 'skep node update --availability active NODE'],
+    ['--cluster one health', 'skep problems'],
+    ['undrain w1', 'skep node activate NODE'],
+    ['activate w1', 'skep node activate NODE'],
+    ['label w1 a=b', 'skep node label NODE KEY=VALUE'],
+    ['service status', 'skep service ls'],
     ['patch w1', 'skep maintenance roll NODE --graceful'],
   ])('%s names %s, and nothing else', async (line, command) =>
     expect((await printError(line)).split('\n').slice(1)).toEqual([`Hint: Use ${command}`, '']),
@@ -180,7 +184,7 @@ describe('a command that does not exist', () => {
   });
 
   it('gets the same suggestion from skep help', () =>
-    expect(() => program.parse(['help', 'node', 'drain'], { from: 'user' })).toThrow(
+    expect(() => program.parse(['help', 'host', 'drain'], { from: 'user' })).toThrow(
       expect.objectContaining({ exitStatus: 'usage', hint: 'Use skep drain NODE' }),
     ));
 

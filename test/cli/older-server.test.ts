@@ -108,7 +108,7 @@ it('reads an operation and shows why it waits', async () => {
   const { operation: received } = await session.request(OperationByIdDocument, { id: 'op_1' });
   const lines: string[] = [];
   const progress = createProgressReporter(
-    { ...session, isTerminal: false, err: (line) => lines.push(line) },
+    { ...session, isTerminal: false, err: (line) => lines.push(String(line)) },
     new Set(),
   );
   if (received) progress.show(received);

@@ -29,7 +29,7 @@ const findUnknownWords = (line: string): string[] => {
 };
 
 it('finds a command or flag that does not exist', () => {
-  expect(findUnknownWords('skep node drain web-1')).toEqual(['drain']);
+  expect(findUnknownWords('skep node cordon web-1')).toEqual(['cordon']);
   expect(findUnknownWords('skep exec -itz --no-such-flag web.2 sh')).toEqual(['-z', '--no-such-flag']);
 });
 

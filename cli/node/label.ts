@@ -1,0 +1,43 @@
+// `skep node label`: sets and removes the labels of nodes.
+import type { Command } from 'commander';
+import { usageError } from '../cli-error.ts';
+import { addSubcommand, type CliRuntime } from '../command.ts';
+import { UpdateNodeLabelsDocument } from '../generated/documents.ts';
+import { toNodesInput } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
+import { collectText, parseLabel } from '../values.ts';
+
+const syntaxHint =
+  'Name the nodes, then the labels: skep node label NODE KEY=VALUE. To remove one, use --rm KEY';
+
+export const addNodeLabel = (runtime: CliRuntime, node: Command): void => {
+  addSubcommand<{ rm?: string[] }>(
+    runtime,
+    node,
+    'label <node...>',
+    {
+      summary: 'Add, change or remove labels of nodes',
+      isAction: true,
+      examples: ['node label cloud01 cloud02 zone=b disk=ssd', 'node label cloud01 --rm disk'],
+    },
+    (command) =>
+      command
+        .usage('[options] <node...> [key=value...]')
+        .option('--rm <key>', 'remove a label; may be repeated', collectText),
+    async (session, words, options) => {
+      const firstLabel = words.findIndex((word) => word.includes('='));
+      const names = firstLabel < 0 ? words : words.slice(0, firstLabel);
+      const labels = words.slice(names.length);
+      const invalid = labels.find((label) => !label.includes('='));
+      if (names.length === 0) throw usageError('No node comes before the labels.', syntaxHint);
+      if (invalid !== undefined) throw usageError(`'${invalid}' is not KEY=VALUE.`, syntaxHint);
+      if (labels.length === 0 && !options.rm) throw usageError('Nothing to change.', syntaxHint);
+      const input = {
+        ...(await toNodesInput(session, names)),
+        set: labels.map(parseLabel),
+        remove: options.rm,
+      };
+      return runAction(session, UpdateNodeLabelsDocument, input, options, () => names);
+    },
+  );
+};
