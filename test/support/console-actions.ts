@@ -13,6 +13,12 @@ export const chooseAction = async (page: Page, menu: string, title: string): Pro
   return dialog;
 };
 
+/** Chooses a step in the menu of a problem. */
+export const chooseProblemStep = async (problem: Locator, title: string): Promise<void> => {
+  await problem.getByRole('button', { name: /^Other steps/ }).click();
+  await problem.getByRole('menuitem', { name: title, exact: true }).click();
+};
+
 /** Enters the reason and confirms the action as soon as the dry run allows it. */
 export const confirmAction = async (dialog: Locator, title: string, reason: string): Promise<void> => {
   await dialog.getByRole('textbox', { name: 'Reason' }).fill(reason);

@@ -6,6 +6,7 @@ import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
 import {
   chooseAction,
+  chooseProblemStep,
   confirmAction,
   getConsent,
   openOptions,
@@ -123,10 +124,7 @@ describe.skipIf(browserSkipReason)('the dialogs about the node of a database', (
     for (const protection of ['NONE', 'DATA', 'FULL']) {
       await perform('updateCluster', { protection });
       await lab.goto('/');
-      await page
-        .locator('[data-problem=NODE_DOWN]')
-        .getByRole('button', { name: 'Replace', exact: true })
-        .click();
+      await chooseProblemStep(page.locator('[data-problem=NODE_DOWN]'), 'Replace');
       await dialog.getByRole('link', { name: 'Get an install command' }).waitFor();
       const choices = await dialog.getByRole('option').allTextContents();
       expect(choices.slice(1)).toEqual([
@@ -213,11 +211,16 @@ describe.skipIf(browserSkipReason)('a database that has left its data, and is th
     await home.powerOff();
     await waitForDatabaseOn(other);
     writeVolume(other, 'shop_db_data', newerFiles);
-    await getProblem('DATA_LEFT_BEHIND').getByText(`When ${home.hostname} is up again`).waitFor();
-    expect(await getProblem('DATA_LEFT_BEHIND').getByRole('button').allInnerTexts()).toEqual([
-      'Choose a copy',
-      'Silence',
-    ]);
+    const problem = getProblem('DATA_LEFT_BEHIND');
+    const advice = problem.getByText(`When ${home.hostname} is up again`);
+    await advice.waitFor({ state: 'attached' });
+    expect(await advice.isVisible()).toBe(false);
+    await problem.getByText(/^Details/).click();
+    await advice.waitFor();
+    expect(await problem.locator('.acts > .b').allInnerTexts()).toEqual(['Choose a copy']);
+    await problem.getByRole('button', { name: /^Other steps/ }).click();
+    expect(await problem.getByRole('menuitem').allInnerTexts()).toEqual(['Show command', 'Silence']);
+    await page.keyboard.press('Escape');
     await openCopies();
     await dialog.getByRole('radio', { name: /^The copy .* size unknown.* Used until \d\d:\d\d/ }).waitFor();
     await dialog.getByRole('radio', { name: /^The copy .*: [\d.]+ \w*B Used since \d\d:\d\d/ }).waitFor();
@@ -291,7 +294,7 @@ describe.skipIf(browserSkipReason)('a database that has left its data, and is th
     await lab.openService('shop_app');
     await problem.getByRole('button', { name: /^Pin/ }).waitFor();
     for (const kind of ['shared', 'disposable']) {
-      await problem.getByRole('button', { name: `Mark as ${kind}` }).click();
+      await chooseProblemStep(problem, `Mark as ${kind}`);
       await confirm(`Mark as ${kind}`);
       await problem.waitFor({ state: 'detached' });
       const key = `skep.${kind}-volumes`;

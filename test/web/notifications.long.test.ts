@@ -11,7 +11,12 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
-import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import {
+  chooseAction,
+  chooseProblemStep,
+  confirmAction,
+  waitForOutcome,
+} from '../support/console-actions.ts';
 import { createService, listTasks } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -84,13 +89,24 @@ describe.skipIf(browserSkipReason)(
       await host.powerOff();
       await page.goto(getConsoleUrl(system));
       const problem = page.locator('[data-problem=NODE_DOWN]');
-      await problem.getByText('As a result (2)').waitFor();
+      await problem.getByText('Details and 2 resulting problems').click();
+      await problem.getByRole('list', { name: 'Resulting problems' }).waitFor();
       expect(await page.locator('[data-problem=TASKS_MISSING]').count()).toBe(0);
       await at(system.members, 1).agent.end();
       await problem.getByRole('link', { name: 'How to get it back' }).waitFor();
+      await problem.getByRole('button', { name: /^Other steps/ }).click();
+      await problem.getByRole('menuitem', { name: 'Replace' }).waitFor();
+      expect(await problem.locator('.acts > .b').allInnerTexts()).toEqual(['How to get it back']);
+      expect(await problem.getByRole('menuitem').allInnerTexts()).toEqual([
+        'Replace',
+        'Decommission',
+        'Show command',
+        'Silence',
+      ]);
       expect(await findViolations(page)).toEqual([]);
+      await page.keyboard.press('Escape');
 
-      await problem.getByRole('button', { name: /^Silence/ }).click();
+      await chooseProblemStep(problem, 'Silence');
       await confirmAction(page.getByRole('dialog'), 'Silence', 'new disk');
       await problem.getByText('Silenced until').waitFor();
       await problem.getByRole('link', { name: 'How to get it back' }).click();

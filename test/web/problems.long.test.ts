@@ -11,7 +11,12 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
-import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import {
+  chooseAction,
+  chooseProblemStep,
+  confirmAction,
+  waitForOutcome,
+} from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 
@@ -41,7 +46,7 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     await goto('/');
     const problem = findProblem(page, 'tasks');
     await problem.getByText('FATAL: missing DB_URL').waitFor();
-    await problem.getByRole('button', { name: 'Roll back' }).waitFor();
+    await problem.getByRole('link', { name: 'Show logs' }).waitFor();
     expect(await problem.getByRole('heading').allInnerTexts()).toEqual(['tasks has 0 of 1 tasks']);
     expect(await findViolations(page)).toEqual([]);
     await problem.getByRole('link', { name: 'Show logs' }).click();
@@ -67,9 +72,15 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     const { page, goto } = fixture;
     await goto('/');
     const problem = findProblem(page, 'tasks');
-    await problem.getByRole('button', { name: 'Roll back' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('skep service rollback tasks').waitFor();
+    await chooseProblemStep(problem, 'Show command');
+    await dialog.getByRole('textbox').first().waitFor();
+    const commands = await Promise.all(
+      (await dialog.getByRole('textbox').all()).map((field) => field.inputValue()),
+    );
+    expect(commands).toContain('skep service rollback tasks');
+    await page.keyboard.press('Escape');
+    await chooseProblemStep(problem, 'Roll back');
     await dialog.locator('.impact-summary').waitFor();
     // The crashing task can be running at the moment of the dry run.
     const interrupted = await dialog.locator('[data-fate=INTERRUPTED]').count();
@@ -128,7 +139,7 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     await goto('/');
     const advice = page.locator('[data-problem=SINGLE_MANAGER]');
     await advice.getByRole('link').waitFor();
-    await advice.getByRole('button', { name: /^Show command/ }).click();
+    await chooseProblemStep(advice, 'Show command');
     expect(await page.getByRole('dialog').getByRole('textbox').inputValue()).toMatch(/^skep /);
   });
 

@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
 import {
   chooseAction,
+  chooseProblemStep,
   confirmAction,
   fillStackFile,
   openPage,
@@ -110,7 +111,7 @@ describe.skipIf(browserSkipReason)(`a person who has only stacks${browserSkipRea
     const problem = page.locator('[data-problem]').filter({ hasText: 'shop_web' }).first();
     await problem.waitFor();
     await session.expectPage(/\d (problem|warning)/);
-    await problem.getByRole('button', { name: /^Silence/ }).click();
+    await chooseProblemStep(problem, 'Silence');
     await confirmAction(dialog, 'Silence', 'working on it');
     await problem.getByText('Silenced until').waitFor();
 

@@ -7,13 +7,15 @@ import type { HostSummary } from './state.ts';
 
 const noHosts: readonly HostSummary[] = [];
 
-export const useHosts = (): Omit<LiveQueryResult<unknown>, 'data'> & { hosts: readonly HostSummary[] } => {
+export const useHosts = ({
+  pause = false,
+} = {}): Omit<LiveQueryResult<unknown>, 'data'> & { hosts: readonly HostSummary[] } => {
   const [polling, observeHosts] = useAutoJoinPolling();
   const { items = noHosts, ...result } = useLiveList(HostListDocument, {}, ({ hosts }) => hosts, {
     ...polling,
     topics: ['host'],
     partialTopic: 'host',
-    pause: usePermission()('host:read') !== null,
+    pause: usePermission()('host:read') !== null || pause,
   });
   observeHosts(items);
   return { hosts: items, ...result };

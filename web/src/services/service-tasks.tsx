@@ -5,7 +5,7 @@ import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/do
 import { ObservedState } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { NodeLink } from '../nodes/node-link.tsx';
-import { localizeTimes } from '../overview/problems.tsx';
+import { localizeTimes } from '../problems/problem-text.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';

@@ -1,21 +1,19 @@
 // The two answers to the problem UNPINNED_DATA besides a pin: the data is shared, or it is disposable.
-import type { ReactNode } from 'react';
-import { ActionButton } from '../actions/action-button.tsx';
+import type { Action } from '../actions/action.ts';
 import { createMutationAction } from '../actions/mutation.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
-import { useRequest } from '../live/live.tsx';
-import { usePermission } from '../session/viewer.tsx';
+import type { RequestFn } from '../live/transport.ts';
 
 const sharedVolumesLabel = 'skep.shared-volumes';
 const fileReminder = 'Also add the label to its stack file, or the next deployment removes it.';
 
 /** The alternative step of the problem adds the label for disposable data. The other label has no step. */
-export const DataLabelButtons = ({ problem }: { problem: ProblemSummary }): ReactNode => {
-  const { subject, clusterId, stack, alternativeStep } = problem;
-  const request = useRequest();
-  const checkPermission = usePermission({ cluster: clusterId, stack });
+export const listDataLabelActions = (
+  request: RequestFn,
+  { kind, subject, stack, alternativeStep }: ProblemSummary,
+): Action[] => {
   const disposable = alternativeStep?.mutation;
-  if (!disposable) return null;
+  if (kind !== 'UNPINNED_DATA' || !disposable) return [];
   const shared = {
     ...disposable,
     input: { ...(disposable.input as object), spec: { Labels: { [sharedVolumesLabel]: 'true' } } },
@@ -30,14 +28,5 @@ export const DataLabelButtons = ({ problem }: { problem: ProblemSummary }): Reac
       title: 'Mark as disposable',
       meaning: `Adds the label skep.disposable-volumes to ${subject.name}. Do this only if it needs no old data, such as a cache, because Skep then lets the service start empty on any node.${reminder}`,
     }),
-  ].map(
-    (action) =>
-      action && (
-        <ActionButton
-          key={action.title}
-          action={action}
-          disabledReason={checkPermission(action.permission)}
-        />
-      ),
-  );
+  ].filter((action) => action !== null);
 };

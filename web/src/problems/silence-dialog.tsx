@@ -14,7 +14,7 @@ const durations = [
   ['168', '1 week'],
 ] as const;
 
-export const SilenceDialog = ({ problem, onClose }: { problem: ProblemSummary; onClose: () => void }) => {
+export default ({ problem, onClose }: { problem: ProblemSummary; onClose: () => void }) => {
   const request = useRequest();
   const [hours, setHours] = useState<(typeof durations)[number][0]>('4');
   const input = { problem: problem.id, seconds: Number(hours) * 3_600 };
