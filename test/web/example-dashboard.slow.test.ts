@@ -82,8 +82,11 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
   });
 
   it('labels a node, names who did it, and shows markup as text', async () => {
-    page.once('dialog', (prompt) => prompt.accept('disk=<i>ssd</i>'));
     await click(getRow(spare), 'Label');
+    await getDialog().getByLabel('Key').fill('disk');
+    await getDialog().getByLabel('Value').fill('<i>ssd</i>');
+    expect(await findViolations(page)).toEqual([]);
+    await click(getDialog(), 'Review');
     await confirm('<b>faster</b>');
     await getRow(spare).getByText('disk=<i>ssd</i>').waitFor();
     await waitForHistory(`alice added the label disk=<i>ssd</i> to ${spare.host.hostname} (<b>faster</b>)`);
@@ -152,11 +155,13 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
     for (const member of [manager, home, spare]) await getRow(member).getByText('HEALTHY').waitFor();
   });
 
-  it('promotes a node', async () => {
+  it('promotes a worker, and offers that for no manager', async () => {
+    expect(await getRow(manager).getByRole('button', { name: 'Promote' }).count()).toBe(0);
     await click(getRow(spare), 'Promote');
     await confirm('a second manager');
     await getRow(spare).getByRole('cell', { name: 'MANAGER', exact: true }).waitFor();
     await waitForHistory(`alice promoted ${spare.host.hostname} to manager (a second manager)`);
+    expect(await getRow(spare).getByRole('button', { name: 'Promote' }).count()).toBe(0);
   });
 
   it('signs out, which ends the token', async () => {

@@ -24,14 +24,23 @@ function renderActions(skep, { id, hostname }) {
   const review = (verb, name, input) =>
     reviewChange(skep, `${verb} ${hostname}`, { name, input: { nodes: [id], ...input } });
   const label = () => {
-    const [key, ...value] = prompt(`Label for ${hostname}, as key=value`)?.split('=') ?? [];
-    if (key) review('Label', 'updateNodeLabels', { set: [{ key, value: value.join('=') }] });
+    byId('label-title').textContent = `Label ${hostname}`;
+    byId('label-form').reset();
+    byId('label-form').onsubmit = () => {
+      const set = [{ key: byId('label-key').value.trim(), value: byId('label-value').value }];
+      byId('label').close();
+      review('Label', 'updateNodeLabels', { set });
+    };
+    byId('label').showModal();
   };
   return [
     button('Label', label),
-    button('Promote', () => review('Promote', 'promoteNodes')),
     button('Drain', () => review('Drain', 'drainNodes')),
     button('Activate', () => review('Activate', 'setNodeAvailability', { availability: 'ACTIVE' })),
+    Object.assign(
+      button('Promote', () => review('Promote', 'promoteNodes')),
+      { name: 'promote' },
+    ),
   ];
 }
 
@@ -46,6 +55,7 @@ function renderNode(skep, node) {
     byId('nodes').append(element('tr', { id }, ...texts.map(() => element('td')), actions));
   }
   byId(id).dataset.health = health.state;
+  byId(id).querySelector('[name=promote]').hidden = role !== 'WORKER';
   for (const [index, text] of texts.entries()) byId(id).cells[index].textContent = text;
 }
 
