@@ -11,6 +11,7 @@ import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { FirstStackBanner } from '../overview/first-start.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
+import { Checkbox } from '../ui/field.tsx';
 import { formatBytes, formatList, plural } from '../ui/format.ts';
 import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
@@ -99,18 +100,22 @@ export default () => {
   const [recentSince] = useState(() => new Date(Date.now() - recentMs).toISOString());
   /** A host stays in the guide after it has joined, so that the last step can show the result. */
   const [shownIds] = useState(() => new Set<string>());
+  const [deselectedIds, setDeselectedIds] = useState<readonly string[]>([]);
   const { hosts } = useHosts();
   const currentCluster = useCluster();
   const cluster = useSituation().clusters.find(({ id }) => id === command?.clusterId) ?? currentCluster;
   const isNew = ({ enrolledAt }: HostSummary): boolean => command !== null && enrolledAt >= command.createdAt;
   const addedHosts = hosts.filter(
     (host) =>
-      isNew(host) || shownIds.has(host.id) || (host.enrolledAt >= recentSince && isAvailableToJoin(host)),
+      isNew(host) ||
+      (!host.retiredAt &&
+        (shownIds.has(host.id) || (host.enrolledAt >= recentSince && isAvailableToJoin(host)))),
   );
   for (const { id } of addedHosts) shownIds.add(id);
   const freeHosts = addedHosts.filter(
     (host) => isAvailableToJoin(host) && host.engine !== null && !isJoining(host),
   );
+  const selectedHosts = freeHosts.filter(({ id }) => !deselectedIds.includes(id));
   const hasJoined = addedHosts.some(({ node }) => node) && !addedHosts.some(getAutoJoinState);
   const isAutomatic = command?.clusterId != null || addedHosts.some(isJoining);
   const missingCount = command === null ? 0 : command.hosts - addedHosts.filter(isNew).length;
@@ -149,7 +154,7 @@ export default () => {
             <AddedHost key={host.id} host={host} />
           ))}
           {command !== null && missingCount > 0 && <WaitingNotice command={command} count={missingCount} />}
-          {freeHosts.length > 0 && <HostChecks hosts={freeHosts} cluster={cluster?.id ?? null} />}
+          {selectedHosts.length > 0 && <HostChecks hosts={selectedHosts} cluster={cluster?.id ?? null} />}
         </Step>
         {cluster?.state === 'DISCOVERED' ? (
           <Step number={3} title="Adopt your swarm">
@@ -169,7 +174,23 @@ export default () => {
             isLater={freeHosts.length === 0}
           >
             {freeHosts.length > 0 ? (
-              <JoinButton hosts={freeHosts} />
+              <>
+                {(freeHosts.length > 1 || selectedHosts.length === 0) &&
+                  freeHosts.map(({ id, name }) => (
+                    <Checkbox
+                      key={id}
+                      label={name}
+                      isOn={!deselectedIds.includes(id)}
+                      onChange={(isOn) =>
+                        setDeselectedIds(
+                          isOn ? deselectedIds.filter((other) => other !== id) : [...deselectedIds, id],
+                        )
+                      }
+                    />
+                  ))}
+                {selectedHosts.length === 0 && <p className="quiet">Select at least one host.</p>}
+                <JoinButton hosts={selectedHosts} />
+              </>
             ) : (
               <p>
                 {hasJoined
