@@ -5,6 +5,7 @@ import { isChange } from '../../../shared/activity/describe-record.ts';
 import { RecentDocument, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
+import { foldGoAheads } from './fold-go-aheads.ts';
 import { foldSteps, withoutStepsOf } from './fold-steps.ts';
 import { mergeByTime, useOutages } from './outages.tsx';
 import { ChangeRow, CompletedRow, RunningRow } from './rows.tsx';
@@ -18,7 +19,10 @@ export const RecentChanges = ({ cluster }: { cluster: string | null }) => {
   const { outages } = useOutages({ cluster, first: maxRows });
   const open = running.data?.operations.edges.map(({ node }) => node) ?? [];
   const activeOperations = withoutStepsOf(open, open);
-  const items = mergeByTime(foldSteps(withoutStepsOf(open, records)), outages).slice(0, maxRows);
+  const items = mergeByTime(foldGoAheads(foldSteps(withoutStepsOf(open, records))), outages).slice(
+    0,
+    maxRows,
+  );
   if (items.length + activeOperations.length === 0) return null;
   return (
     <Section title="Recent changes" end={<Link href="/activity">All activity</Link>}>
