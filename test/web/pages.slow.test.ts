@@ -131,6 +131,7 @@ describe.skipIf(browserSkipReason)(
         ['/networks', 'Networks'],
         [`/networks/${cluster}/${front.id}`, 'front'],
         ['/volumes', 'Volumes'],
+        ['/help', 'Help'],
         ['/secrets', 'Secrets and configs'],
         // These four are old addresses, which redirect.
         ['/readiness', 'Readiness'],

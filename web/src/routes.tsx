@@ -35,6 +35,7 @@ const Registries = lazyComponent(() => import('./settings/registries.tsx'));
 const Repositories = lazyComponent(() => import('./settings/repositories.tsx'));
 const Readiness = lazyComponent(() => import('./readiness/readiness.tsx'));
 const Graphiql = lazyComponent(() => import('./graphiql/graphiql.tsx'));
+const Help = lazyComponent(() => import('./frame/help.tsx'));
 const WhatIf = lazyComponent(() => import('./impact/what-if.tsx'));
 const Fleet = lazyComponent(() => import('./fleet/fleet.tsx'));
 const Maintenance = lazyComponent(() => import('./maintenance/maintenance.tsx'));
@@ -106,6 +107,7 @@ const Pages = () => (
       <Route path="/settings/registries" component={Registries} />
       <Route path="/settings/repositories" component={Repositories} />
       <Route path="/graphiql" component={Graphiql} />
+      <Route path="/help" component={Help} />
       <Route path="/fleet" component={Fleet} />
       <Route path="/activity" component={Activity} />
       <Route path="/activity/:id">{({ id }) => <ActivityDetail id={id} />}</Route>

@@ -19,6 +19,8 @@ export type SearchResult = {
   name: string;
   /** Additional detail, such as an address. */
   note?: string;
+  /** Further words by which the search finds a local result. */
+  keywords?: string | undefined;
   state?: StateName;
   href: string;
   /** The result is offered only to users who have it. */

@@ -11,6 +11,8 @@ export type PageLink = {
   problemKinds?: readonly string[];
   /** The key that opens the page when pressed after `g`. */
   shortcut?: string;
+  /** Further words by which the search finds the page. */
+  keywords?: string;
 };
 
 export const pageGroups: readonly (readonly PageLink[])[] = [
@@ -26,7 +28,7 @@ export const pageGroups: readonly (readonly PageLink[])[] = [
     { href: '/secrets', title: 'Secrets and configs', icon: 'secrets' },
   ],
   [
-    { href: '/activity', title: 'Activity', icon: 'activity', shortcut: 'a' },
+    { href: '/activity', title: 'Activity', icon: 'activity', shortcut: 'a', keywords: 'audit log history' },
     { href: '/settings', title: 'Settings', icon: 'settings' },
   ],
 ];
@@ -34,13 +36,14 @@ export const pageGroups: readonly (readonly PageLink[])[] = [
 export const allPages: readonly PageLink[] = pageGroups.flat();
 
 /** Pages without an entry in the navigation. The search finds them. */
-export const secondaryPages: readonly Pick<PageLink, 'href' | 'title'>[] = [
+export const secondaryPages: readonly Pick<PageLink, 'href' | 'title' | 'keywords'>[] = [
   { href: '/settings', title: 'People: users and their accounts' },
-  { href: '/nodes/maintenance', title: 'Maintenance' },
+  { href: '/nodes/maintenance', title: 'Maintenance', keywords: 'reboot restart patch' },
   { href: '/nodes/readiness', title: 'Readiness' },
   { href: '/nodes/what-if', title: 'What if' },
   { href: '/fleet', title: 'Fleet' },
   { href: '/graphiql', title: 'GraphQL API' },
+  { href: '/help', title: 'Help', keywords: 'manual docs keyboard shortcuts' },
 ];
 
 export const isCurrentPage = ({ href, extraPaths = [] }: PageLink, path: string): boolean =>

@@ -24,7 +24,7 @@ const getClusterState = ({ isHealthy, staleSince }: WholeClusterSummary): StateN
 const joinTokenActions = [
   { name: 'Show join command and token', action: 'join-command', permission: 'secret:reveal' },
   { name: 'Rotate join token', action: 'rotate-token', permission: 'secret:rotate' },
-];
+] as const;
 
 /** Returns the results that need no request: clusters, pages and fixed actions. */
 export const getLocalResults = (
@@ -41,14 +41,22 @@ export const getLocalResults = (
   })),
   ...[...allPages, ...secondaryPages]
     .filter(({ href }) => canOpenPage(href))
-    .map(({ title, href }) => ({
+    .map(({ title, href, keywords }) => ({
       kind: 'page',
       name: title,
+      keywords,
       href: getHref(href),
     })),
   { kind: 'action', name: 'Add a host', href: '/nodes/add', permission: 'host:enrol' },
+  {
+    kind: 'action',
+    name: 'Invite a colleague',
+    keywords: 'user account',
+    href: '/settings?do=invite',
+    permission: 'key:admin',
+  },
   ...clusters.map(({ id, name }) => ({
-    permission: 'service:write',
+    permission: 'service:write' as const,
     place: { cluster: id },
     kind: 'action',
     name: 'Deploy a stack',
@@ -58,6 +66,7 @@ export const getLocalResults = (
   ...clusters.flatMap(({ id, name }) =>
     joinTokenActions.map(({ action, ...result }) => ({
       ...result,
+      keywords: 'tokens',
       place: wholeCluster(id),
       kind: 'action',
       href: `/?cluster=${id}&do=${action}`,

@@ -15,7 +15,8 @@ import { useSituation } from './situation.tsx';
 
 /** The delay between the last keystroke and the request to the server. */
 const debounceMs = 120;
-const maxResults = 14;
+/** On a phone, the search is the menu of all pages, so they must all fit. */
+const maxResults = 16;
 
 const rankByPrefix = ({ name }: SearchResult, text: string): number =>
   name.toLowerCase().startsWith(text.toLowerCase()) ? 0 : 1;
@@ -54,8 +55,8 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
       clearTimeout(timer);
     };
   }, [query, clusterIds]);
-  const localResults = getLocalResults(clusters, getHref, canOpenPage).filter(({ kind, name }) =>
-    matchesQuery(`${kind} ${name}`, query),
+  const localResults = getLocalResults(clusters, getHref, canOpenPage).filter(
+    ({ kind, name, keywords = '' }) => matchesQuery(`${kind} ${name} ${keywords}`, query),
   );
   const results = [...localResults, ...serverResults]
     .filter(({ permission = null, place = wholeCluster() }) => checkPermission(permission, place) === null)

@@ -16,6 +16,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionButton } from '../actions/action-button.tsx';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
+import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { NewPasswordField } from '../session/new-password-field.tsx';
 import { usePermission, useViewer } from '../session/viewer.tsx';
@@ -188,6 +189,8 @@ const Accounts = () => {
   // The use of an invitation is no operation, but has an audit record.
   const { data, errors, reload } = useLiveQuery(AccountsDocument, {}, { topics: ['operation', 'audit'] });
   const accounts = data?.accounts ?? [];
+  const invite = (): void => openDialog((close) => <InviteDialog account={null} onClose={close} />);
+  useActionFromUrl({ invite }, { isTargetLoaded: true, start: invite });
   const columns: readonly Column<Account>[] = [
     {
       title: 'Name',
@@ -222,10 +225,7 @@ const Accounts = () => {
         <p className="quiet">None yet.</p>
       )}
       <div className="acts after">
-        <Button
-          variant="main"
-          onClick={() => openDialog((close) => <InviteDialog account={null} onClose={close} />)}
-        >
+        <Button variant="main" onClick={invite}>
           Invite a colleague
         </Button>
         <Button onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
