@@ -4,6 +4,8 @@ import { sh } from '../../shared/shell-quote.ts';
 import type { Principals } from '../access/principals.ts';
 import type { Operation, Warning } from '../operations/operation.ts';
 import { formatNames } from '../platform/format-names.ts';
+import { mutationStep } from '../platform/next-step.ts';
+import { skep } from '../platform/steps/skep.ts';
 import type { Enrolments } from './enrolments.ts';
 import { getHostClusterId, type Host } from './host.ts';
 
@@ -36,11 +38,23 @@ export const listJoinTokenWarnings = (target: string, hosts: readonly Host[]): W
       ? [`${formatHosts(former)} ${former.length === 1 ? 'was' : 'were'} in a swarm`]
       : []),
   ].join(', and ');
-  const rotation = members.some(({ report }) => report?.swarm?.controlAvailable)
+  const hasManager = members.some(({ report }) => report?.swarm?.controlAvailable);
+  const rotation = hasManager
     ? 'manager and worker tokens: skep swarm join-token --rotate manager && skep swarm join-token --rotate worker'
     : 'worker token: skep swarm join-token --rotate worker';
-  const message = `${facts}, so a join token may be known there. If you do not trust ${members.length === 1 ? 'this' : 'such a'} host, ${current.length > 0 ? 'remove its node and ' : ''}rotate the ${rotation}`;
-  return [{ code: 'JOIN_TOKEN_KNOWN', message, target }];
+  const title = `${facts}, so a join token may be known there`;
+  const advice = `If you do not trust ${members.length === 1 ? 'this' : 'such a'} host, ${current.length > 0 ? 'remove its node and ' : ''}rotate the`;
+  const [clusterId, ...otherIds] = new Set(members.map(getHostClusterId));
+  const nextSteps = (hasManager ? (['MANAGER', 'WORKER'] as const) : (['WORKER'] as const)).map(
+    (role, index) =>
+      mutationStep(
+        `${index === 0 ? advice : 'Then also rotate the'} ${role.toLowerCase()} token`,
+        skep.rotateJoinToken(role),
+        otherIds.length === 0 ? clusterId : null,
+      ),
+  );
+  const message = `${title}. ${advice} ${rotation}`;
+  return [{ code: 'JOIN_TOKEN_KNOWN', message, title, nextSteps, target }];
 };
 
 /** Lists the ways in which the machine of a revoked host can return. */

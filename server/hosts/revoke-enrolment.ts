@@ -9,12 +9,20 @@ import { defineMutation } from '../operations/mutation.ts';
 import type { Warning } from '../operations/operation.ts';
 import { Failure } from '../platform/failure.ts';
 import { formatNames } from '../platform/format-names.ts';
+import { nextStep, stepView } from '../platform/next-step.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
 import { remedies } from '../platform/remedies.ts';
+import { skep } from '../platform/steps/skep.ts';
 import type { GetClusterScope } from './actions.ts';
 import { type Enrolment, type Enrolments, minIdPrefixLength } from './enrolments.ts';
 import type { Host } from './host.ts';
 import { formatHosts, listJoinTokenWarnings } from './revocation-warnings.ts';
+
+const revokeUnknownHostsStep = nextStep(
+  'Revoke any host that you do not know',
+  skep.revokeHost('HOST'),
+  stepView('NODES'),
+);
 
 const formatEnrolments = (enrolments: readonly Enrolment[]): string =>
   formatNames(enrolments.map(({ id, hostName }) => (hostName === null ? id : `${id} (${hostName})`)));
@@ -57,6 +65,8 @@ const listHostWarnings = (id: string, hosts: readonly Host[]): Warning[] => {
     warnings.push({
       code: 'HOSTS_REMAIN',
       message: `the install command added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}. Revoke any that you do not know: skep host revoke HOST`,
+      title: `the install command added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}`,
+      nextSteps: [revokeUnknownHostsStep],
       target: id,
     });
   return [...warnings, ...listJoinTokenWarnings(id, hosts)];
@@ -118,6 +128,8 @@ export const revokeEnrolmentAction = ({
           run.warn({
             code: 'HOSTS_REMAIN',
             message: `just before it was revoked, the install command added ${formatHosts(late)}. Revoke any host that you do not know: skep host revoke HOST`,
+            title: `just before it was revoked, the install command added ${formatHosts(late)}`,
+            nextSteps: [revokeUnknownHostsStep],
             target: null,
           });
       }),

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
-import { confirmAction, getConsent, waitForOutcome } from '../support/console-actions.ts';
+import { chooseProblemStep, confirmAction, getConsent, waitForOutcome } from '../support/console-actions.ts';
 import { startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { expectConciseDialog } from '../support/node-dialog-checks.ts';
@@ -43,7 +43,7 @@ it.skipIf(browserSkipReason)('shows where the new host comes from, and replaces 
   const readNode = async () => (await createEngineApi(manager).nodes())[hostname];
   expect(await readNode()).toMatchObject({ Spec: { Availability: 'drain' } });
 
-  await page.getByRole('button', { name: 'Accept and activate' }).click();
+  await chooseProblemStep(page.locator('[data-problem=REPLACEMENT_WITHOUT_DATA]'), 'Accept and activate');
   await getConsent(dialog).check();
   await confirmAction(dialog, 'Accept and activate', 'restored');
   await until(async () => (await readNode())?.Spec.Availability === 'active', 'the node is active');
@@ -67,8 +67,12 @@ it.skipIf(browserSkipReason)('tells a copy from its original, and an old node fr
   for (const name of names)
     await page.getByRole('row').filter({ hasText: name }).getByText('Shares its node').waitFor();
   await goto('/');
+  const problem = page
+    .locator('[data-problem]')
+    .filter({ has: page.getByRole('button', { name: /from the swarm$/ }) });
+  await problem.getByRole('button', { name: /^Other steps/ }).click();
   for (const name of names)
-    await page.getByRole('button', { name: `Remove ${name} from the swarm` }).waitFor();
+    await problem.locator('button').getByText(`Remove ${name} from the swarm`, { exact: true }).waitFor();
   await perform('leaveSwarm', { hosts: [copy.hostId] });
 
   await engine.post('/swarm/leave');

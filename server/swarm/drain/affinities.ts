@@ -11,6 +11,8 @@ import {
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
+import { skep } from '../../platform/steps/skep.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import type { ServicesDeps } from '../services/deps.ts';
@@ -94,8 +96,12 @@ const findMovedServices = async (
   const moved: Service[] = [];
   for (const { id, name, constraints } of services) {
     if (constraints.includes(toConstraint(affinity))) continue;
-    const message = `a change outside Skep removed the temporary constraint of ${name}, so it may run without its data; check it: ${sh`skep service ps ${name}`}`;
-    run.warn({ code: 'TEMPORARY_CHANGE_REMOVED', message, target: id });
+    const title = `a change outside Skep removed the temporary constraint of ${name}, so it may run without its data`;
+    const message = `${title}; check it: ${sh`skep service ps ${name}`}`;
+    const nextSteps = [
+      nextStep('Check where its tasks run', skep.listTasks(name), stepView('SERVICE', name)),
+    ];
+    run.warn({ code: 'TEMPORARY_CHANGE_REMOVED', message, title, nextSteps, target: id });
     const read = await retryRead(run, () => deps.services.one(clusterId, id));
     const isElsewhere = read?.tasks.some(
       (task) => hasNotEnded(task) && task.nodeId && task.nodeId !== affinity.nodeId,

@@ -18,6 +18,8 @@ import {
   toFailureInfo,
 } from '../../platform/failure.ts';
 import { pickFindingDetails } from '../../platform/finding.ts';
+import { mutationStep } from '../../platform/next-step.ts';
+import { skep } from '../../platform/steps/skep.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
 import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
@@ -210,8 +212,13 @@ const restoreNodeAndServices = async (
   );
   if (leftovers.length > 0) {
     const names = leftovers.map(({ service }) => service.name).join(', ');
-    const message = `${node.hostname} stays paused, because ${names} would lose tasks on it; once the temporary constraint is gone, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(node.hostname)}`;
-    run.warn({ code: 'NODE_STAYS_PAUSED', message, target: node.id });
+    const title = `${node.hostname} stays paused, because ${names} would lose tasks on it`;
+    const message = `${title}; once the temporary constraint is gone, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(node.hostname)}`;
+    const restore = skep.setAvailability(earlier, [node.hostname], [node.id]);
+    const nextSteps = [
+      mutationStep('Once the temporary constraint is gone, restore its availability', restore),
+    ];
+    run.warn({ code: 'NODE_STAYS_PAUSED', message, title, nextSteps, target: node.id });
     return `${node.hostname} stays paused`;
   }
   const [current] = requireNodes(await retryRead(run, () => deps.change.readForChange(clusterId)), [node.id]);

@@ -3,6 +3,8 @@
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
+import { mutationStep } from '../../platform/next-step.ts';
+import { skep } from '../../platform/steps/skep.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeChangeEntry, NodeChangeHistory } from '../nodes/change-history.ts';
 import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
@@ -35,7 +37,9 @@ export const revertDrain = async (deps: RevertDeps, run: Run, node: DrainedNode)
   if (later && later.new !== earlier) {
     const state = `${hostname} stays ${later.new}, because someone else set that meanwhile`;
     const message = `${state}; to undo that, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(hostname)}`;
-    run.warn({ code: 'CHANGED_SINCE', message, target: id });
+    const restore = skep.setAvailability(earlier, [hostname], [id]);
+    const nextSteps = [mutationStep('To undo that, restore its earlier availability', restore)];
+    run.warn({ code: 'CHANGED_SINCE', message, title: state, nextSteps, target: id });
     return state;
   }
   await restoreAvailability(deps, run, clusterId, id, earlier);

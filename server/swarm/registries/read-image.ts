@@ -5,6 +5,9 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { shortenDigest } from '../../../shared/short-digest.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
+import type { FindingDetails } from '../../platform/finding.ts';
+import { type NextStep, repeatStep, viewStep } from '../../platform/next-step.ts';
+import { skep } from '../../platform/steps/skep.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { emptyRegistryAuth } from './credentials.ts';
 
@@ -12,6 +15,7 @@ export type RegistryImage = ResultOf<'ReadImage'>;
 
 const missingImagePattern = /manifest unknown|name unknown|manifest for .* not found/i;
 
+const rateLimitPattern = /toomanyrequests|rate limit/i;
 const deniedPattern = /unauthorized|denied|authentication required|no basic auth|forbidden/i;
 const noHttpsPattern = /HTTP response to HTTPS client/i;
 const untrustedPattern = /x509|certificate/i;
@@ -27,20 +31,14 @@ export const classifyRegistryError = (message: string): 'UNREACHABLE' | 'DENIED'
   return patterns.some((pattern) => pattern.test(message)) ? 'UNREACHABLE' : 'OTHER';
 };
 
-type FormatCause = (registry: string, hasLogin: boolean) => string;
+type FormatCause = (registry: string) => string;
 /** The patterns match errors of engines 20.10 to 28.5 and of registries. The first match wins. */
 const causes: readonly (readonly [RegExp, FormatCause])[] = [
-  [
-    /toomanyrequests|rate limit/i,
-    (registry) => `${registry} limits pulls. Save a login: ${sh`skep registry add ${registry}`}`,
-  ],
   [missingImagePattern, (registry) => `${registry} has no such image. Check its name and tag`],
   [
     deniedPattern,
-    (registry, hasLogin) =>
-      hasLogin
-        ? `${registry} refused the login, or it may not read this image. Check the user name and password`
-        : `${registry} has no such image, or requires a login. Save one: ${sh`skep registry add ${registry}`}; or send yours: --with-registry-auth`,
+    (registry) =>
+      `${registry} refused the login, or it may not read this image. Check the user name and password`,
   ],
   [
     noHttpsPattern,
@@ -54,11 +52,37 @@ const causes: readonly (readonly [RegExp, FormatCause])[] = [
   [unreachablePattern, (registry) => `the managers cannot reach ${registry}. Check its name and the network`],
 ];
 
+/** `message` includes the advice. If a login would help, `title` leaves the advice to `nextSteps`. */
+export type RegistryFinding = Pick<FindingDetails, 'title' | 'nextSteps'> & { message: string };
+
+const saveLoginStep = (registry: string): NextStep =>
+  viewStep(`Save a login for ${registry}`, skep.saveRegistryLogin(registry));
+
 /** Explains a registry error and suggests the next step. */
-export const explainRegistryError = (registry: string, error: Failure, hasLogin: boolean): string => {
-  const [, format] = causes.find(([pattern]) => pattern.test(error.message)) ?? [];
-  if (error.code !== 'ENGINE_ERROR' && error.code !== 'ENGINE_TIMEOUT') return error.message;
-  return format?.(registry, hasLogin) ?? `${registry} answered: ${error.message}`;
+export const explainRegistryError = (
+  registry: string,
+  error: Failure,
+  hasLogin: boolean,
+): RegistryFinding => {
+  const { code, message } = error;
+  if (code !== 'ENGINE_ERROR' && code !== 'ENGINE_TIMEOUT') return { message };
+  if (rateLimitPattern.test(message))
+    return {
+      message: `${registry} limits pulls. Save a login: ${sh`skep registry add ${registry}`}`,
+      title: `${registry} limits pulls`,
+      nextSteps: [saveLoginStep(registry)],
+    };
+  const [pattern, format] = causes.find(([candidate]) => candidate.test(message)) ?? [];
+  if (pattern === deniedPattern && !hasLogin)
+    return {
+      message: `${registry} has no such image, or requires a login. Save one: ${sh`skep registry add ${registry}`}; or send yours: --with-registry-auth`,
+      title: `${registry} has no such image, or requires a login`,
+      nextSteps: [
+        saveLoginStep(registry),
+        repeatStep('On the command line, you can send your own login instead', '--with-registry-auth'),
+      ],
+    };
+  return { message: format?.(registry) ?? `${registry} answered: ${message}` };
 };
 
 export const hasDigest = (image: string): boolean => image.includes('@');
@@ -68,14 +92,33 @@ export const withDigest = (image: string, { digest }: RegistryImage): string =>
   hasDigest(image) ? image : `${image}@${digest}`;
 
 /** The warning for an image that could not be resolved in its registry. */
-export const unresolvedWarning = (image: string, reason: string): string =>
-  hasDigest(image)
-    ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it: ${reason}`
-    : `no digest of ${image}, so nodes may run different versions: ${reason}`;
+export const unresolvedWarning = (image: string, reason: RegistryFinding): RegistryFinding => {
+  const effect = hasDigest(image)
+    ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it`
+    : `no digest of ${image}, so nodes may run different versions`;
+  return {
+    ...reason,
+    message: `${effect}: ${reason.message}`,
+    title: `${effect}: ${reason.title ?? reason.message}`,
+  };
+};
 
 /** The warning for a service that stays on the digest that its unresolved tag had earlier. */
-export const oldImageWarning = (service: string, currentImage: string, reason: string): string =>
-  `${service} keeps its current image ${shortenDigest(currentImage)}, even if the tag has moved (--require-digest fails instead): ${reason}`;
+export const oldImageWarning = (
+  service: string,
+  currentImage: string,
+  reason: RegistryFinding,
+): RegistryFinding => {
+  const effect = `${service} keeps its current image ${shortenDigest(currentImage)}, even if the tag has moved`;
+  return {
+    message: `${effect} (--require-digest fails instead): ${reason.message}`,
+    title: `${effect}: ${reason.title ?? reason.message}`,
+    nextSteps: [
+      ...(reason.nextSteps ?? []),
+      repeatStep('On the command line, you can require a current digest', '--require-digest'),
+    ],
+  };
+};
 
 /**
  * Enforces `requireDigest` for an image that was not resolved.
@@ -96,7 +139,7 @@ export const assertHasDigest = (
 };
 
 /** `reason` has the next step. `isMissing` means that the registry responded that it has no such image. */
-export type UnresolvedImage = { reason: string; isMissing: boolean };
+export type UnresolvedImage = { reason: RegistryFinding; isMissing: boolean };
 
 /** Returns an image's digest and platforms, or why they are unknown. */
 export const lookUpImage = async (
@@ -115,10 +158,4 @@ export const lookUpImage = async (
       isMissing: missingImagePattern.test(error.message),
     };
   }
-};
-
-/** Like `lookUpImage`, but returns only the reason of a failure. */
-export const readImage = async (...args: Parameters<typeof lookUpImage>): Promise<RegistryImage | string> => {
-  const result = await lookUpImage(...args);
-  return 'reason' in result ? result.reason : result;
 };

@@ -8,8 +8,9 @@ import { resolveRegistryAuth, type ServiceImage } from '../registries/credential
 import {
   assertHasDigest,
   hasDigest,
+  lookUpImage,
   oldImageWarning,
-  readImage,
+  type RegistryFinding,
   unresolvedWarning,
   withDigest,
 } from '../registries/read-image.ts';
@@ -61,21 +62,20 @@ export const pinImage = async (
   if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };
   const [after, old] = [getPullContext(desired, before), before && getPullContext({}, before)];
   const auth = resolveRegistryAuth(deps.registries, clusterId, { after, before: old, credentials });
-  const found = await readImage(deps, clusterId, image, auth);
-  if (typeof found !== 'string')
-    return { image: withDigest(image, found), platforms: found.platforms, warnings: [] };
-  if (requireDigest) assertHasDigest(image, found);
+  const found = await lookUpImage(deps, clusterId, image, auth);
+  if ('digest' in found) return { image: withDigest(image, found), platforms: found.platforms, warnings: [] };
+  if (requireDigest) assertHasDigest(image, found.reason.message);
   if (isSameDigest) return { image, warnings: [] };
-  const warn = (message: string) => [
-    { code: 'IMAGE_NOT_RESOLVED' as const, message, target: before?.id ?? null },
+  const warn = (finding: RegistryFinding) => [
+    { code: 'IMAGE_NOT_RESOLVED' as const, ...finding, target: before?.id ?? null },
   ];
   // Without its digest, tasks of the same image would be replaced.
   return before?.image?.startsWith(`${image}@`)
     ? {
         image: before.image,
-        warnings: warn(oldImageWarning(before.name, before.image, found)),
+        warnings: warn(oldImageWarning(before.name, before.image, found.reason)),
       }
-    : { image, platforms: null, warnings: warn(unresolvedWarning(image, found)) };
+    : { image, platforms: null, warnings: warn(unresolvedWarning(image, found.reason)) };
 };
 
 /** Adds the image's platforms to the change, for the scheduler. */

@@ -81,7 +81,8 @@ const verifyLogin = async (
     ({ accepted } = await queryManager(deps, clusterId, body));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const message = `saved without a check: ${explainRegistryError(registry, error, true)}`;
+    const reason = explainRegistryError(registry, error, true);
+    const message = `saved without a check: ${reason.title ?? reason.message}`;
     run.warn({ code: 'REGISTRY_NOT_CHECKED', message, target: registry });
   }
   if (!accepted)

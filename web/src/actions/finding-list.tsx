@@ -1,8 +1,10 @@
 // Lists warnings and failed safety checks, each with its subjects and next steps.
+
 import { SubjectList } from '../ui/failure-text.tsx';
 import { type FindingStep, uniqueSteps } from '../ui/finding.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { NextStepRow } from '../ui/next-steps.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { Mark } from '../ui/state.tsx';
 import type { CodedFinding } from './group-findings.ts';
 
@@ -12,7 +14,6 @@ export const FindingList = ({ findings, clusterId }: Props) =>
   findings.length > 0 && (
     <ul className="findings" aria-label="Warnings">
       {findings.map(({ code, message, title, subjects, nextSteps, isRisk, isFolded }) => {
-        const heading = labelMessage('Warning', title);
         // The subject lists the data, so it says more than the title.
         const namesData =
           ['DATA_STAYS', 'PROTECTED_DATA'].includes(code) && subjects.length === 1 && subjects[0]?.detail;
@@ -37,12 +38,12 @@ export const FindingList = ({ findings, clusterId }: Props) =>
               </details>
             ) : (isFolded && subjects.length > 0) || code === 'PREVIEW_INCOMPLETE' ? (
               <details className="past">
-                <summary>{heading}</summary>
+                <summary>{labelMessage('Warning', title)}</summary>
                 {details}
               </details>
             ) : (
               <div>
-                {heading}
+                <ServerText label="Warning" text={title} />
                 {details}
               </div>
             )}

@@ -23,6 +23,7 @@ import { capitalize, formatDuration, formatEnum, parseTargetName, plural } from 
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { formatProgress, Progress } from '../ui/progress.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { RecordChanges } from './record-changes.tsx';
@@ -57,7 +58,10 @@ const StepDetail = ({ detail, childOperationId }: { detail: string; childOperati
       <Link href={`/activity/${childOperationId}`}>Show</Link>
     </>
   ) : (
-    <span className="quiet"> {detail}</span>
+    <span className="quiet">
+      {' '}
+      <ServerText text={detail} />
+    </span>
   );
 
 type Step = Operation['steps'][number];

@@ -1,4 +1,5 @@
 // The button and dialog that undo an operation. The dialog lists what is restored and what is not.
+
 import { useState } from 'react';
 import { UndoOperationDocument } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
@@ -8,6 +9,7 @@ import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { Mark } from '../ui/state.tsx';
 
 /** The kinds of targets whose changes can be undone. */
@@ -32,7 +34,9 @@ const PlanSection = ({
         {lines.map((line) => (
           <div key={line} className="check">
             <Mark is={is} />
-            <span>{line}</span>
+            <span>
+              <ServerText text={line} />
+            </span>
           </div>
         ))}
       </div>

@@ -6,8 +6,8 @@ import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { formatList, plural } from '../ui/format.ts';
-import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList } from '../ui/notice.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import type { HostSummary } from './state.ts';
 
@@ -47,7 +47,11 @@ const FindingLine = ({
       {message}
       {otherHosts.length > 0 && `. The same on ${formatList(otherHosts)}`}.
     </span>
-    {remedy && <small>{labelMessage('Hint', remedy)}.</small>}
+    {remedy && (
+      <small>
+        <ServerText label="Hint" text={`${remedy}.`} />
+      </small>
+    )}
   </div>
 );
 

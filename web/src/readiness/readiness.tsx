@@ -15,6 +15,7 @@ import { formatDuration, formatEnum, formatItemNames } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { PreflightDialog } from './check-dialog.tsx';
@@ -61,7 +62,11 @@ const Findings = ({ findings }: { findings: Readiness['findings'] }) => (
         />
         <div>
           <h3>{message}</h3>
-          {remedy && <p>{labelMessage('Hint', remedy)}</p>}
+          {remedy && (
+            <p>
+              <ServerText label="Hint" text={remedy} />
+            </p>
+          )}
         </div>
       </li>
     ))}

@@ -6,8 +6,8 @@ import { findFailedDeployment } from '../../../shared/failed-deployment.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatDateTime } from '../ui/format.ts';
-import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { VersionDiffDialog } from '../versions/diff-dialog.tsx';
 import type { Version } from '../versions/version-table.tsx';
 import { findLastWritten, type OpenedStack } from './open-stack.ts';
@@ -49,7 +49,11 @@ export const ExportLimitations = ({ opened: { origin } }: { opened: OpenedStack 
   origin.kind === 'EXPORT' &&
   origin.limitations.length > 0 && (
     <Banner is="warn" title="The file differs from the running stack">
-      {origin.limitations.map((message) => `${labelMessage('Note', message)}.`).join(' ')}
+      {origin.limitations.map((message) => (
+        <span key={message}>
+          <ServerText label="Note" text={`${message}.`} />{' '}
+        </span>
+      ))}
     </Banner>
   );
 

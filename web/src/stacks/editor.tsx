@@ -44,7 +44,12 @@ const listDiagnostics = (
         message: path ? `${path}: ${message}` : message,
         isError: true,
       })),
-    ...(plan?.warnings ?? []).map((warning) => ({ ...warning, isError: false })),
+    ...(plan?.warnings ?? []).map(({ file, line, title }) => ({
+      file,
+      line,
+      message: title,
+      isError: false,
+    })),
     ...(plan?.steps ?? []).flatMap(({ file, line, problems, waits }) =>
       [...problems, waits].flatMap((message) =>
         line && message ? [{ file, line, message, isError: true }] : [],

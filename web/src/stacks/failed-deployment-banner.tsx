@@ -1,4 +1,5 @@
 // Keeps a failed deployment visible on the page of its stack, with its cause, its log lines and its file.
+
 import type { ReactNode } from 'react';
 import {
   describeFailedDeployment,
@@ -11,8 +12,8 @@ import { useLiveQuery } from '../live/live.tsx';
 import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
-import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { getEditorPath, type ListedService } from './state.ts';
 import { useRolledBackUpdates } from './use-rolled-back-updates.ts';
 import { useStackVersions } from './use-versions.ts';
@@ -53,7 +54,7 @@ export const FailedDeploymentBanner = ({
             </LinkButton>
           }
         >
-          {first.cause && labelMessage('Cause', first.cause)}
+          {first.cause && <ServerText label="Cause" text={first.cause} />}
         </Banner>
       )
     );
@@ -80,7 +81,7 @@ export const FailedDeploymentBanner = ({
         )
       }
     >
-      {hasDetails && cause && labelMessage('Cause', cause)}
+      {hasDetails && cause && <ServerText label="Cause" text={cause} />}
     </Banner>
   );
 };

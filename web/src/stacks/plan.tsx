@@ -1,12 +1,15 @@
 // Shows a deployment's plan: the changes to each service, network, secret and config, what it overwrites, and
 // what would fail to start.
 
+import { Fragment } from 'react';
 import { formatFileKeys, toFileKey } from '../../../shared/activity/file-keys.ts';
 import { type Change, toValueChanges } from '../../../shared/activity/value-changes.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
-import { capitalize, formatEnum, plural } from '../ui/format.ts';
+import { SubjectList } from '../ui/failure-text.tsx';
+import { capitalize, formatEnum, formatNames, plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
-import { labelMessage } from '../ui/label-message.ts';
+import { NextStepRow } from '../ui/next-steps.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { FieldDiff, ValueChanges } from '../versions/diff.tsx';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
@@ -126,6 +129,29 @@ const OverwriteWarning = ({ step: { name, action, overwrites } }: { step: Step }
   );
 };
 
+const ClusterWarning = ({
+  warning: { code, title, subjects, nextSteps },
+}: {
+  warning: StackPlan['clusterWarnings'][number];
+}) => {
+  // The list of subjects leaves out those that have only a name.
+  const names = subjects.flatMap(({ name, detail, nextStep }) =>
+    detail || nextStep || title.includes(name) ? [] : name,
+  );
+  return (
+    <div className="warning" data-code={code}>
+      <ServerText
+        label="Warning"
+        text={names.length > 0 ? `${title}: ${formatNames(names, 'service')}` : title}
+      />
+      <SubjectList subjects={subjects} clusterId={undefined} />
+      {nextSteps.map((step) => (
+        <NextStepRow key={step.text} step={step} />
+      ))}
+    </div>
+  );
+};
+
 /** @param hasSeveralFiles whether a line number needs the name of its file. */
 export const StackPlanView = ({
   plan: { steps, warnings, clusterWarnings, refusalHint },
@@ -151,7 +177,12 @@ export const StackPlanView = ({
             <b>{problems.length > 0 ? `${name} cannot be deployed` : `${name} will not start`}</b>
             <p>
               {formatLine(file, line)}
-              {[...problems, waits].filter(Boolean).join('; ')}
+              {[...problems, waits ?? []].flat().map((text, index) => (
+                <Fragment key={text}>
+                  {index > 0 && '; '}
+                  <ServerText text={text} />
+                </Fragment>
+              ))}
             </p>
           </div>
         ))}
@@ -163,15 +194,18 @@ export const StackPlanView = ({
       )}
       {clusterWarnings
         .filter(({ code }) => code !== 'OVERWRITES_CHANGES')
-        .map(({ code, message }) => (
-          <div key={message} className="warning" data-code={code}>
-            {labelMessage('Warning', message)}
-          </div>
+        .map((warning) => (
+          <ClusterWarning key={warning.message} warning={warning} />
         ))}
-      {warnings.map(({ file, line, path, message }) => (
-        <div key={`${file} ${line} ${path} ${message}`} className="warning">
+      {warnings.map(({ file, line, path, title, nextSteps }) => (
+        <div key={`${file} ${line} ${path} ${title}`} className="warning">
           {formatLine(file, line)}
-          {path && <code>{path}</code>} {message}
+          {path && <code>{path}</code>} <ServerText text={title} />
+          {nextSteps
+            .filter(({ flags }) => !flags)
+            .map((step) => (
+              <NextStepRow key={step.text} step={step} />
+            ))}
         </div>
       ))}
     </>

@@ -53,7 +53,7 @@ export default () => {
       {loading && <Loading what="stacks" />}
       {services && rows.length === 0 && errors.length === 0 && (
         <EmptyState title="No stacks yet">
-          <p>Deploy one here, or with “skep stack deploy”. Stacks that docker deploys appear as well.</p>
+          <p>Deploy one here. Stacks that were deployed with Docker appear as well.</p>
         </EmptyState>
       )}
       {rows.length > 0 && (

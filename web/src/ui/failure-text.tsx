@@ -3,8 +3,8 @@
 import type { Finding, FindingSubject } from './finding.ts';
 import { formatNames } from './format.ts';
 import { Hint } from './hint.tsx';
-import { labelMessage } from './label-message.ts';
 import { NextStepRow } from './next-steps.tsx';
+import { ServerText } from './server-text.tsx';
 
 type Props = { failure: Finding & { code?: string; hint?: string | null }; clusterId?: string | undefined };
 
@@ -40,7 +40,9 @@ export const FailureText = ({ failure, clusterId }: Props) => {
   const failedNames = code === 'PARTIAL' ? subjects.flatMap(({ name, detail }) => (detail ? [] : name)) : [];
   return (
     <>
-      <b>{labelMessage('Error', cause)}</b>
+      <b>
+        <ServerText label="Error" text={cause} />
+      </b>
       {lines.length > 0 && <p className="failure-details">{lines.join('\n')}</p>}
       {failedNames.length > 0 && <p>Failed: {formatNames(failedNames, 'object', 8)}.</p>}
       <SubjectList subjects={subjects} clusterId={clusterId} />

@@ -2,7 +2,7 @@
 
 import { Fragment } from 'react';
 import { CopyField } from './copy-field.tsx';
-import { labelMessage } from './label-message.ts';
+import { ServerText } from './server-text.tsx';
 
 /** This frozen fallback serves only hints without steps, such as stored ones. Without a match, the line is shown whole. */
 const fallbackCommandPattern = /^(.+:) (skep (?:host add|host update|key create|account update) .+)$/;
@@ -12,7 +12,9 @@ export const Hint = ({ text }: { text: string | null | undefined }) =>
     const [, instruction = line, command] = fallbackCommandPattern.exec(line) ?? [];
     return (
       <Fragment key={line}>
-        <p>{labelMessage('Hint', instruction)}</p>
+        <p>
+          <ServerText label="Hint" text={instruction} />
+        </p>
         {command && <CopyField label="command" text={command} />}
       </Fragment>
     );

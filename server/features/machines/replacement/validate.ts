@@ -164,7 +164,7 @@ export const validateReplacement = async (
     throw new Failure(
       'NOT_IN_SWARM',
       `${plan.name} is in no cluster, so its replacement cannot become a manager`,
-      remedy('omit the role', nextStep('Repeat it without --role')),
+      remedy('omit the role', nextStep('Repeat it without a role')),
     );
   // The settings of a listed node come from the cache, which this read updates.
   if (clusterId !== null) await deps.change.readForChange(clusterId);

@@ -58,7 +58,7 @@ const explainExitZero = ({ name }: Service): Cause => {
   const summary = 'its program ends with exit code 0 and is started again';
   return {
     summary,
-    text: `${summary}. A server must stay in the foreground. If it exits on purpose, add the service label ${kindLabel}=periodic; to run it only once, set --restart-condition on-failure`,
+    text: `${summary}. A server must stay in the foreground. If it exits on purpose, add the service label ${kindLabel}=periodic; to run it only once, set its restart condition to on-failure`,
     next: viewStep('Read its last log lines', skep.showLogs(name)),
   };
 };

@@ -20,7 +20,7 @@ export const createRollbackRule = (deps: ServicesDeps): Rule => ({
       ({ previous }) => previous !== null && listReferencedIds(previous).includes(removed.id),
     );
     if (dependentServices.length === 0) return {};
-    const message = `the previous spec of ${listServiceNames(deps, operation, dependentServices)} needs ${removed.name}; without it, skep service rollback no longer works for them`;
+    const message = `the previous spec of ${listServiceNames(deps, operation, dependentServices)} needs ${removed.name}; without it, a rollback no longer works for them`;
     return { warnings: [{ code: 'ROLLBACK_NEEDS_IT', message, target: removed.id }] };
   },
 });

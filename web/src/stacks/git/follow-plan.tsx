@@ -45,6 +45,14 @@ const getHint = ({ status, missingVariables, plan }: Preview): string | null => 
   return [hintsByStatus[status], variablesHint].filter(Boolean).join('\n');
 };
 
+/** `skep` shares the query of this plan, so it has only the messages that released servers have too. */
+const toFinding = <Warning extends { message: string }>(warning: Warning) => ({
+  ...warning,
+  title: warning.message,
+  subjects: [],
+  nextSteps: [],
+});
+
 export const StackPreview = ({ preview }: { preview: Preview }) => {
   const { stack, plan, newVariables } = preview;
   const action = getFollowAction(preview);
@@ -80,7 +88,15 @@ export const StackPreview = ({ preview }: { preview: Preview }) => {
             )),
         }}
       />
-      <StackPlanView plan={{ ...plan, steps, refusalHint: null }} hasSeveralFiles />
+      <StackPlanView
+        plan={{
+          steps,
+          refusalHint: null,
+          warnings: plan.warnings.map(toFinding),
+          clusterWarnings: plan.clusterWarnings.map(toFinding),
+        }}
+        hasSeveralFiles
+      />
     </li>
   );
 };

@@ -1,4 +1,5 @@
 // The actions pauseStack and resumeStack. Neither changes a service.
+
 import * as z from 'zod';
 import { shortenCommitId } from '../../../../../shared/git-wording.ts';
 import { quoteForShell, sh } from '../../../../../shared/shell-quote.ts';
@@ -9,7 +10,9 @@ import { defineMutation, type Mutation } from '../../../../operations/mutation.t
 import type { Operation, Warning } from '../../../../operations/operation.ts';
 import { Failure, toFailureInfo } from '../../../../platform/failure.ts';
 import { withMessage } from '../../../../platform/finding.ts';
+import { mutationStep } from '../../../../platform/next-step.ts';
 import { referenceSchema } from '../../../../platform/reference-schema.ts';
+import { skep } from '../../../../platform/steps/skep.ts';
 import { findCluster } from '../../../../swarm/clusters/find.ts';
 import { getStackName } from '../../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../../../swarm/clusters/registry.ts';
@@ -110,6 +113,10 @@ export const pauseStackAction = (deps: SourceActionDeps) =>
       run.warn({
         code: 'SYNC_IN_PROGRESS',
         message: `a sync of ${stack} has already begun; to stop it: skep op cancel ${quoteForShell(attempt.operationId)}`,
+        title: `a sync of ${stack} has already begun`,
+        nextSteps: [
+          mutationStep('To stop the sync, cancel its operation', skep.cancelOperation(attempt.operationId)),
+        ],
         target: stack,
       });
   });
@@ -141,6 +148,13 @@ export const resumeStackAction = (deps: ResumeDeps) =>
         run.warn({
           code: 'OUT_OF_SYNC',
           message: `${stack} stays as it is until its files change; to deploy them now: ${sh`skep repo sync ${repository} ${stack}`}`,
+          title: `${stack} stays as it is until its files change`,
+          nextSteps: [
+            mutationStep(
+              'To deploy them now, sync the stack',
+              skep.syncStack(stack, repository, repositoryId),
+            ),
+          ],
           target: stack,
         });
     },

@@ -75,7 +75,7 @@ export const maskMessage = (message: string, uses: readonly StoredValueUse[]): s
 const isWithin = (path: string, parent: string): boolean => `${path}.`.startsWith(`${parent}.`);
 
 export const maskDiagnostic = (diagnostic: Diagnostic, allUses: readonly StoredValueUse[]): Diagnostic => {
-  const { path, message } = diagnostic;
+  const { file, line, path, message } = diagnostic;
   const [section = ''] = path.split('.');
   const inField = allUses.filter(({ object, field }) =>
     isWithin(path, field ? `${object}.${field}` : object),
@@ -87,8 +87,10 @@ export const maskDiagnostic = (diagnostic: Diagnostic, allUses: readonly StoredV
   const inReferences = allUses.filter(({ field }) => field === section);
   // The rest of the path can be a name from a list, which is interpolated.
   const keyUse = inField.find(({ isInKey }) => isInKey);
+  // A title and next steps are left out, because they can repeat a value of the message.
   return {
-    ...diagnostic,
+    file,
+    line,
     path: keyUse ? `${keyUse.object}.${keyUse.field}` : (tryMask(path, inReferences) ?? section),
     message: maskMessage(message, [...inField, ...inObject, ...inReferences]),
   };

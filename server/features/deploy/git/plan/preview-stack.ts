@@ -9,9 +9,9 @@ import type { Actor } from '../../../../audit/actor.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { warnAboutStops } from '../../../../operations/task-effect.ts';
 import { Failure, toFailureInfo } from '../../../../platform/failure.ts';
-import { maskFindingDetails, serviceSubject, withMessage } from '../../../../platform/finding.ts';
+import { maskFindingDetails, serviceSubject } from '../../../../platform/finding.ts';
 import { formatNames } from '../../../../platform/format-names.ts';
-import { nextStep } from '../../../../platform/next-step.ts';
+import { repeatStep } from '../../../../platform/next-step.ts';
 import { requireCluster } from '../../../../swarm/clusters/find.ts';
 import type { LocalDataDeps } from '../../../../swarm/services/data/warnings/local-data-warnings.ts';
 import type { ObjectName } from '../../stacks/order.ts';
@@ -175,13 +175,22 @@ const warnOfExtraServices = ({ stack, steps }: DeploymentPlan): Warning[] => {
   if (extra.length === 0) return [];
   const title = `${stack.name} keeps running services that the files do not have`;
   const subjects = extra.slice(0, maxSubjects).map(({ id, name }) => serviceSubject({ serviceId: id, name }));
-  const nextSteps = [nextStep('To remove them, follow the stack with --prune')];
+  const nextSteps = [
+    repeatStep('To remove them, follow the stack with the option that removes such services', '--prune'),
+  ];
   const names = formatNames(
     extra.map(({ name }) => name),
     5,
   );
   return [
-    withMessage({ code: 'SERVICES_EXTRA', target: null, title, subjects, nextSteps }, `${title}: ${names}`),
+    {
+      code: 'SERVICES_EXTRA',
+      target: null,
+      title,
+      subjects,
+      nextSteps,
+      message: `${title}: ${names}. To remove them, follow the stack with --prune`,
+    },
   ];
 };
 

@@ -12,6 +12,7 @@ import {
   hasDigest,
   lookUpImage,
   oldImageWarning,
+  type RegistryFinding,
   type RegistryImage,
   type UnresolvedImage,
   unresolvedWarning,
@@ -54,19 +55,20 @@ const warnOfUnresolvedImages = (
   services: Stack['services'],
   unresolved: ReadonlyMap<string, UnresolvedImage>,
   deployedByName: ReadonlyMap<string, DeployedService>,
-): Diagnostic[] => {
-  const warnings = new Map<string, Diagnostic>();
+): (Diagnostic & RegistryFinding)[] => {
+  const warnings = new Map<string, Diagnostic & RegistryFinding>();
   for (const { name, key, spec, place } of services) {
     const image = getSpecImage(spec);
     const reason = unresolved.get(image)?.reason;
     const deployed = deployedByName.get(name);
     const currentImage = deployed ? getSpecImage(deployed.spec) : '';
     if (reason === undefined || (hasDigest(image) && image === currentImage)) continue;
-    const message =
+    const finding =
       !hasDigest(image) && hasDigest(currentImage) && runsImageOf(deployed, spec)
         ? oldImageWarning(name, currentImage, reason)
         : unresolvedWarning(image, reason);
-    if (!warnings.has(message)) warnings.set(message, { ...place, path: `services.${key}.image`, message });
+    if (!warnings.has(finding.message))
+      warnings.set(finding.message, { ...place, path: `services.${key}.image`, ...finding });
   }
   return [...warnings.values()];
 };
@@ -106,7 +108,7 @@ export const withDigests = async (
       const auth = resolveRegistryAuth(deps.registries, clusterId, { after, before: null, credentials });
       const result = await lookUpImage(deps, clusterId, image, auth);
       if ('digest' in result) return void resolved.set(image, result);
-      if (requireDigest) assertHasDigest(image, result.reason, result.isMissing);
+      if (requireDigest) assertHasDigest(image, result.reason.message, result.isMissing);
       if (result.isMissing) missingImages.add(image);
       unresolved.set(image, result);
     }),

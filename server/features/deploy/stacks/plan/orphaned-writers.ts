@@ -3,7 +3,7 @@
 import type { Json } from '../../../../../shared/json.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { nextStep } from '../../../../platform/next-step.ts';
+import { repeatStep } from '../../../../platform/next-step.ts';
 import {
   concurrentWritersLabel,
   formatMount,
@@ -50,8 +50,9 @@ export const warnAboutOrphanedWriters = ({ stack, steps, current }: StackPlan): 
             title: `${name} and ${orphan.name} may write to the same data`,
             subjects: [serviceSubject({ serviceId: id, name }, detail)],
             nextSteps: [
-              nextStep(
-                `If ${name} replaces ${orphan.name}, deploy with --prune, which removes ${orphan.name} first`,
+              repeatStep(
+                `If ${name} replaces ${orphan.name}, deploy with the option that removes old services, which removes ${orphan.name} first`,
+                '--prune',
               ),
               suggestLabelInSpec(concurrentWritersLabel),
             ],

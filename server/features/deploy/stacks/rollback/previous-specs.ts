@@ -6,6 +6,8 @@ import { quoteForShell } from '../../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import type { Database } from '../../../../platform/database/database.ts';
 import { readPastEvents } from '../../../../platform/events/past-events.ts';
+import { mutationStep } from '../../../../platform/next-step.ts';
+import { skep } from '../../../../platform/steps/skep.ts';
 import { isUserChange } from '../../../../swarm/objects/compare.ts';
 import { indexByName } from '../by-name.ts';
 import type { AppliedChange } from '../deployment.ts';
@@ -163,7 +165,11 @@ export const warnOfSkippedReleases = async (
   return drifted.flatMap(({ id, name, spec, previous }) => {
     const known = [spec, ...stored.map((services) => services.get(name)?.spec)];
     if (!previous || known.some((other) => isSameRelease(previous, other, networkName))) return [];
-    const message = `${name} had another release in between, which Skep did not see run and has not stored; to return to that one instead: skep service rollback ${quoteForShell(name)}`;
-    return [{ code: 'RELEASE_SKIPPED', message, target: id }];
+    const title = `${name} had another release in between, which Skep did not see run and has not stored`;
+    const message = `${title}; to return to that one instead: skep service rollback ${quoteForShell(name)}`;
+    const nextSteps = [
+      mutationStep(`To return to that release instead, roll back only ${name}`, skep.rollBackService(name)),
+    ];
+    return [{ code: 'RELEASE_SKIPPED', message, title, nextSteps, target: id }];
   });
 };

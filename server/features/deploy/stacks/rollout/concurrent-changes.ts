@@ -1,11 +1,14 @@
 // Detects changes that others made to a stack's services during a deployment, so that the deployment neither
 // hides nor claims them.
+
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../../../../shared/json.ts';
 import { hiddenValue } from '../../../../../shared/redact.ts';
 import { quoteForShell } from '../../../../../shared/shell-quote.ts';
 import type { Target } from '../../../../operations/operation.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../../../platform/failure.ts';
+import { nextStep, stepView } from '../../../../platform/next-step.ts';
+import { skep } from '../../../../platform/steps/skep.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import { formatChangedValue } from '../../../../swarm/services/plan/differences.ts';
 import { hasCrashed } from '../../../../swarm/services/rollout/rollout-status.ts';
@@ -43,8 +46,10 @@ const warnOfFailedRun = async (
   const read = await deps.services.one(plan.clusterId, serviceId).catch(ignoreFailure);
   if (!read?.tasks.some((task) => read.upToDate.has(task.id) && hasCrashed(task))) return;
   const { name } = read.service;
-  const message = `a scheduler started ${name} during this deployment, and that run failed; see: skep service ps ${quoteForShell(name)}`;
-  run.warn({ code: 'LAST_RUN_FAILED', message, target: serviceId });
+  const title = `a scheduler started ${name} during this deployment, and that run failed`;
+  const message = `${title}; see: skep service ps ${quoteForShell(name)}`;
+  const nextSteps = [nextStep('See its tasks', skep.listTasks(name), stepView('SERVICE', name))];
+  run.warn({ code: 'LAST_RUN_FAILED', message, title, nextSteps, target: serviceId });
 };
 
 /**

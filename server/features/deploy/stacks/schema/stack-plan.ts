@@ -3,7 +3,9 @@
 import type { Diagnostic } from '../../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../../audit/schema/record.ts';
 import { builder, deprecateId } from '../../../../graphql/builder.ts';
+import { NextStepRef } from '../../../../graphql/next-step.ts';
 import { OperationRef, WarningRef } from '../../../../operations/schema/operation.ts';
+import type { FindingDetails } from '../../../../platform/finding.ts';
 import { formatNames } from '../../../../platform/format-names.ts';
 import type { DeploymentPlan } from '../plan/plan-deployment.ts';
 import { createStep, isWriting, type StepReason, type StepSummary, stepReasons } from '../plan/step.ts';
@@ -29,13 +31,22 @@ const StackStepReasonEnum = builder.enumType('StackStepReason', {
   values: Object.keys(stepReasons) as StepReason[],
 });
 
-export const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
+export const StackRemarkRef = builder.objectRef<Diagnostic & FindingDetails>('StackRemark').implement({
   description: 'What is odd in a stack file.',
   fields: (t) => ({
     file: t.exposeString('file'),
     line: t.exposeInt('line'),
     path: t.exposeString('path', { description: '`services.web.ports.0`. Empty for the whole file.' }),
     message: t.exposeString('message'),
+    title: t.string({
+      description: '`message` without the advice that `nextSteps` has.',
+      resolve: ({ title, message }) => title ?? message,
+    }),
+    nextSteps: t.field({
+      type: [NextStepRef],
+      description: 'What to do about it.',
+      resolve: ({ nextSteps = [] }) => nextSteps,
+    }),
   }),
 });
 

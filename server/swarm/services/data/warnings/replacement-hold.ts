@@ -9,6 +9,7 @@ import {
   mutationStep,
   type NextStep,
   nextStep,
+  repeatStep,
   type SkepCommand,
   stepView,
 } from '../../../../platform/next-step.ts';
@@ -106,7 +107,10 @@ export const checkHold = (
   if (starts.length === 0) return null;
   const hold = { name: host.name, node, availability: node.availability, nodes: [...cluster.nodes.values()] };
   const { title, subjects, restore, accept } = describeHold(hold, starts);
-  const join = nextStep('Join it with --availability drain. skep problems then says how to accept its data');
+  const join = repeatStep(
+    'Join it as a drained node. Its problem then says how to accept its data',
+    '--availability drain',
+  );
   const step = cluster.nodes.has(node.id) ? accept : join;
   return withMessage({ guard: 'LOCAL_DATA', title, subjects, nextSteps: [restore, step] });
 };
