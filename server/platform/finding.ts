@@ -1,6 +1,6 @@
 // The structured part of a warning, a failed guard or a failure. Clients lay it out, so that none has to parse a message.
 import { maxSubjects } from '../../shared/max-subjects.ts';
-import { formatNextStep, type NextStep, nameCluster } from './next-step.ts';
+import { formatStepWithFlags, type NextStep, nameCluster } from './next-step.ts';
 
 /** An object that a finding is about. */
 export type Subject = {
@@ -72,7 +72,7 @@ export const withMessage = <const Finding extends FindingDetails & { title: stri
   summary = finding.title,
 ): Finding & { message: string } => ({
   ...finding,
-  message: [summary, ...(finding.nextSteps ?? []).map(formatNextStep)].join('. '),
+  message: [summary, ...(finding.nextSteps ?? []).map(formatStepWithFlags)].join('. '),
 });
 
 /** Returns only the details that have a value, to be spread into another finding. */

@@ -160,3 +160,7 @@ export const listActivatedNodeIds = ({ mutation, view }: NextStep): string[] => 
 /** Formats the step as one human-readable line. */
 export const formatNextStep = ({ text, command }: NextStep): string =>
   toSingleLine(command ? `${text}: ${command}` : text);
+
+/** Also names the flags of a step that repeats the request, as `skep` does. */
+export const formatStepWithFlags = (step: NextStep): string =>
+  step.flags ? `${formatNextStep(step)} (${step.flags})` : formatNextStep(step);

@@ -15,6 +15,7 @@ const foldedMessages = [
   'server/features/deploy/stacks/plan/plan-stack.ts',
   'server/features/deploy/undo/',
   'server/features/disaster-recovery/rebuild/',
+  'server/features/monitoring/problems/returning-writers.ts',
   'server/features/people/offboarding/findings.ts',
   'server/hosts/revocation-warnings.ts',
   'server/swarm/services/plan/validate-service.ts',
@@ -27,6 +28,7 @@ const exceptions = {
     'server/swarm/drain/plan-moves.ts',
     'server/swarm/nodes/impact/warnings.ts',
     'server/swarm/services/data/warnings/local-data-warnings.ts',
+    'server/swarm/services/data/warnings/start-warnings.ts',
   ],
   'the console has no control for it': [
     'server/features/deploy/git/repository/fetch-error.ts',
@@ -52,6 +54,9 @@ const exceptions = {
   'the page of a maintenance words its own waits': ['server/features/machines/maintenance/'],
 };
 
+const mayHaveCommand = (source: string): boolean =>
+  commandPattern.test(source) || source.includes('formatNextStep(');
+
 const program = createProgram((path) => readFileSync(path, 'utf8'));
 const sentences = [
   'server/access',
@@ -65,8 +70,7 @@ const sentences = [
     readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
   )
   .filter(
-    (path) =>
-      /\.tsx?$/.test(path) && !path.includes('/schema') && commandPattern.test(readFileSync(path, 'utf8')),
+    (path) => /\.tsx?$/.test(path) && !path.includes('/schema') && mayHaveCommand(readFileSync(path, 'utf8')),
   )
   .flatMap((path) => findConsoleCommands(program, path).map((text) => ({ path, text })));
 

@@ -57,6 +57,8 @@ const getText = (node: Node): string => {
   if (node.type === 'Literal') return typeof node.value === 'string' ? node.value : '';
   if (node.type === 'JSXText') return node.value.replace(/\s+/g, ' ').trim();
   if (node.type === 'TaggedTemplateExpression') return getText(node.quasi);
+  if (node.type === 'CallExpression' && node.parent?.type === 'TemplateLiteral')
+    return getName(node.callee) === 'formatNextStep' ? 'step: skep command' : '';
   if (node.type !== 'TemplateLiteral') return '';
   return node.quasis
     .map(({ value }, index) => {
@@ -73,6 +75,10 @@ const isSentenceWithCommand = (text: string): boolean =>
 export const findConsoleCommands = (program: Program, path: string): string[] =>
   program
     .load(path)
-    .nodes.filter((node) => node.type !== 'TaggedTemplateExpression' && isSentenceWithCommand(getText(node)))
+    .nodes.filter(
+      (node) =>
+        !['TaggedTemplateExpression', 'CallExpression'].includes(node.type) &&
+        isSentenceWithCommand(getText(node)),
+    )
     .filter((node) => reachesConsole(program, node))
     .map(getText);

@@ -20,6 +20,7 @@ it.each([
   ['the command is still open. Revoke it: skep enrolment revoke 1', 'the command is still open. Revoke it'],
   ['w-1 is in use. For the cause, run: skep problems', 'w-1 is in use'],
   ['web was created: to remove it, run skep service rm web', 'web was created'],
+  ['w-1 is down. To be safe, pause w-1: skep node update w-1', 'w-1 is down. To be safe, pause w-1'],
   ['see: skep service ls', ''],
 ])('shows "%s" as "%s" until the user asks for the command', (text, expected) =>
   expect(removeCommandAdvice(text)).toBe(expected),

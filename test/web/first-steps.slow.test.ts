@@ -65,6 +65,7 @@ describe.skipIf(browserSkipReason)(`first steps (SIMULATED engines)${browserSkip
     await goto('/nodes/add');
     await page.getByRole('checkbox', { name: spare.hostname }).uncheck();
     expect(await page.getByRole('checkbox', { name: wanted.hostname }).isChecked()).toBe(true);
+    await page.locator('.checks').waitFor();
     expect(await page.getByRole('main').innerText()).not.toContain(old.hostname);
     expect(await findViolations(page)).toEqual([]);
     await page.getByRole('button', { name: /^Join / }).click();

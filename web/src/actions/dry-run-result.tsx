@@ -8,6 +8,7 @@ import { Button } from '../ui/button.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
 import type { FindingStep } from '../ui/finding.ts';
 import { NextStepRow } from '../ui/next-steps.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { listOtherFailedTargets } from './failed-targets.ts';
 import { FindingList } from './finding-list.tsx';
 import { groupFindings, listFindings, losesFaultTolerance } from './group-findings.ts';
@@ -82,7 +83,7 @@ export const DryRunResult = ({
           />
           {listOtherFailedTargets(dryRun).map(({ id, name, failure: targetFailure }) => (
             <p key={`${id} ${name}`}>
-              {name}: {targetFailure?.title}
+              {name}: <ServerText text={targetFailure?.title ?? ''} />
             </p>
           ))}
         </div>

@@ -10,6 +10,7 @@ import { useProblemControls } from '../problems/use-problem-controls.tsx';
 import { isSelfExplanatory } from '../problems/use-step-control.tsx';
 import { capitalize, plural } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
+import { ServerText } from '../ui/server-text.tsx';
 import { Mark } from '../ui/state.tsx';
 import { formatTimeWithDay, TimeSpan } from '../ui/time.tsx';
 
@@ -119,7 +120,7 @@ const ProblemRow = ({
           </span>
         </div>
         <p>
-          Cause: {toSentence(cause)}
+          Cause: <ServerText text={toSentence(cause)} />
           {silencedUntil && ` Silenced until ${formatTimeWithDay(silencedUntil)}.`}
         </p>
         {!button && <p>{describeStep(nextStep)}</p>}

@@ -7,7 +7,7 @@ export const commandPattern = /(?<![\w./-])skep [a-z]{2}|(?<![\w-])--[a-z]{2}/;
 const lastClausePattern = /^(?:(.+)(?:[;.] |, or |: (?=to |\w+ \S+ again)| \((?=see)))?(.*)$/s;
 
 /** Matches an instruction that makes sense without its command, such as `add its host: `. */
-const instructionPattern = /^(?!to |if )\S+ .*(?<!\b(?:run|see|use)): $/is;
+const instructionPattern = /^(?!(?:to|if) [^,]*$)\S+ .*(?<!\b(?:run|see|use)): $/is;
 
 /** @returns the text itself if it has no command or flag, and an empty string if nothing precedes that advice. */
 export const removeCommandAdvice = (text: string): string => {

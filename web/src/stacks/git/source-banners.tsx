@@ -12,6 +12,7 @@ import { Hint } from '../../ui/hint.tsx';
 import { labelMessage } from '../../ui/label-message.ts';
 import { NextStepRow } from '../../ui/next-steps.tsx';
 import { Banner } from '../../ui/notice.tsx';
+import { ServerText } from '../../ui/server-text.tsx';
 import { type GitSource, getFollowPath, useGitSources } from './sources.ts';
 import { useSourceActions } from './use-source-actions.tsx';
 
@@ -72,7 +73,9 @@ const IssueBanner = ({ source }: { source: GitSource }) => {
     >
       <CommitSummary commit={commit} />
       <br />
-      <span className="long lines">{labelMessage('Cause', failure.message)}</span>
+      <span className="long lines">
+        <ServerText label="Cause" text={failure.message} />
+      </span>
     </Banner>
   );
 };

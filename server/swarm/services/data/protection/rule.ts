@@ -6,7 +6,7 @@ import type { Rule } from '../../../../operations/rules.ts';
 import { isDataGuard, mergeGuards, overridesProtection } from '../../../../operations/validation.ts';
 import type { Writes } from '../../../../operations/writes.ts';
 import { formatSubject, pickFindingDetails } from '../../../../platform/finding.ts';
-import { formatNextStep } from '../../../../platform/next-step.ts';
+import { formatStepWithFlags } from '../../../../platform/next-step.ts';
 import { protectsData } from '../../../clusters/cluster.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import type { DataRecord } from '../inventory/record.ts';
@@ -21,7 +21,7 @@ const toGuard = (warning: Warning): Guard => ({
   guard: 'PROTECTED_DATA',
   message:
     warning.subjects?.length && warning.nextSteps?.length
-      ? [...warning.subjects.map(formatSubject), ...warning.nextSteps.map(formatNextStep)].join('. ')
+      ? [...warning.subjects.map(formatSubject), ...warning.nextSteps.map(formatStepWithFlags)].join('. ')
       : warning.message,
   ...pickFindingDetails(warning),
 });
