@@ -1,5 +1,9 @@
 // Reads the CPU and memory usage of a running process from /proc.
-import { readdirSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+
+/** V8 returns the memory of a start to the system within this time. */
+export const settleMs = 45_000;
 
 /** A thread that has exited in the meantime counts as zero. */
 const readFileOrEmpty = (path: string): string => {
@@ -15,7 +19,7 @@ const readFileOrEmpty = (path: string): string => {
  * precision. Threads that have exited are not counted, but Node's threads live as long as their process.
  * @throws Error if the process does not exist.
  */
-const readCpuMs = (pid: number): number =>
+export const readCpuMs = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`)
     .map((task) => Number(readFileOrEmpty(`/proc/${pid}/task/${task}/schedstat`).split(' ', 1)[0]))
     .reduce((sum, ns) => sum + ns / 1e6, 0);
@@ -34,6 +38,12 @@ export const readMemoryUsage = (pid: number): { rssKb: number; pssKb: number } =
 /** Returns the highest RSS that a process has had. */
 export const readPeakMemoryMb = (pid: number): number =>
   Number(/^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024;
+
+/** Lets `readPeakMemoryMb` start again from the current RSS (see `clear_refs` in proc(5)). */
+export const resetPeakMemory = (pid: number): void => writeFileSync(`/proc/${pid}/clear_refs`, '5');
+
+export const readEmptyNodeRssMb = (): number =>
+  Number(execFileSync(process.execPath, ['-p', 'String(process.memoryUsage.rss())'])) / 2 ** 20;
 
 /** Runs `work` and returns the CPU time that the process used in the meantime, in milliseconds. */
 export const measureCpuMs = async (pid: number, work: () => Promise<void>): Promise<number> => {

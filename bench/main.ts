@@ -1,5 +1,6 @@
-// Implements `npm run bench -- [--only id,…] [--rounds n] [--short] [--readme]`: runs the measures, then
-// writes bench/results.json and the table in bench/README.md.
+// Implements `npm run bench -- [--only id,…] [--rounds n] [--short] [--baseline dist] [--readme]`: runs the measures,
+// then writes bench/results.json and the table in bench/README.md.
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createLifetime, type Lifetime } from '../lab/lifetime.ts';
 import type { Measure, MeasureContext } from './measure.ts';
@@ -19,6 +20,8 @@ const { values } = parseArgs({
      * Runs one tiny round of each measure as a smoke test. No results are written and no goals are checked.
      */
     short: { type: 'boolean', default: false },
+    /** The `dist` folder of another build. Each measure runs with that build first, and both results are printed. */
+    baseline: { type: 'string' },
     /** Writes the table of bench/README.md from bench/results.json, without measuring. */
     readme: { type: 'boolean', default: false },
   },
@@ -54,6 +57,21 @@ const runMeasure = async (measure: Measure, rounds: number): Promise<RowResult[]
   }
 };
 
+/** Logs a failure, and returns no rows for it. */
+const tryMeasure = async (measure: Measure, rounds: number, label = ''): Promise<RowResult[]> => {
+  const name = `${label}${measure.rows.map(({ id }) => id).join(', ')}`;
+  const startedAt = performance.now();
+  try {
+    const results = await runMeasure(measure, rounds);
+    log(`${name}: ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`);
+    return results;
+  } catch (error) {
+    log(`${name}: FAILED: ${error instanceof Error ? error.stack : String(error)}`);
+    process.exitCode = 1;
+    return [];
+  }
+};
+
 const main = async (): Promise<void> => {
   if (values.readme) {
     const results = readResults();
@@ -63,19 +81,20 @@ const main = async (): Promise<void> => {
   const rounds = values.short ? 1 : Number(values.rounds);
   if (!Number.isInteger(rounds) || rounds < 1) throw new Error('--rounds is a number of at least 1');
   const results: RowResult[] = [];
+  const baselineResults: RowResult[] = [];
   for (const measure of selectMeasures()) {
-    const name = measure.rows.map(({ id }) => id).join(', ');
-    const startedAt = performance.now();
-    try {
-      results.push(...(await runMeasure(measure, rounds)));
-      log(`${name}: ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`);
-    } catch (error) {
-      log(`${name}: FAILED: ${error instanceof Error ? error.stack : String(error)}`);
-      process.exitCode = 1;
+    if (values.baseline !== undefined) {
+      process.env.SKEP_TEST_DIST = resolve(values.baseline);
+      baselineResults.push(...(await tryMeasure(measure, rounds, 'baseline: ')));
+      delete process.env.SKEP_TEST_DIST;
     }
+    results.push(...(await tryMeasure(measure, rounds)));
   }
   if (values.short) return;
-  printResults(results, console.log);
+  printResults(
+    [...baselineResults.map((row) => ({ ...row, id: `${row.id} (baseline)` })), ...results],
+    console.log,
+  );
   if (results.length > 0) updateReadme(writeResults(results, ids));
   const missed = results.filter(({ holds }) => !holds).map(({ id }) => id);
   if (missed.length > 0) log(`goals missed: ${missed.join(', ')}`);

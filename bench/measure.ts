@@ -26,8 +26,8 @@ export type MeasureRow = {
    * - `ours`: ours alone.
    */
   compare: 'ratio' | 'difference' | 'ours';
-  /** The maximum allowed value. */
-  goal: number;
+  /** The maximum allowed value, or null for a row that only informs. */
+  goal: number | null;
 };
 
 /** The settings and helpers that a measure receives. */

@@ -1,6 +1,5 @@
 // Lists all measures by subject. Each has one import and one entry.
 import type { Measure } from './measure.ts';
-import { agentTraffic } from './measures/agent-traffic.ts';
 import { agentUsage } from './measures/agent-usage.ts';
 import { bootStorm } from './measures/boot-storm.ts';
 import { bulkLabels } from './measures/bulk-labels.ts';
@@ -10,14 +9,19 @@ import { deathToProblem } from './measures/death-to-problem.ts';
 import { engineToSubscriber } from './measures/engine-to-subscriber.ts';
 import { ephemeralHosts } from './measures/ephemeral-hosts.ts';
 import { fanOut } from './measures/fan-out.ts';
+import { fleetLabels } from './measures/fleet-labels.ts';
 import { gitSync } from './measures/git-sync.ts';
 import { history } from './measures/history.ts';
 import { hostLimit } from './measures/host-limit.ts';
-import { idleMemory } from './measures/idle-memory.ts';
+import { idleAgent } from './measures/idle-agent.ts';
+import { idleFleet } from './measures/idle-fleet.ts';
+import { idleServer } from './measures/idle-server.ts';
 import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
 import { probeCost, probeDetection } from './measures/network-probes.ts';
+import { nodeChanges } from './measures/node-changes.ts';
 import { nodeHealth } from './measures/node-health.ts';
+import { nodeList } from './measures/node-list.ts';
 import { nodes } from './measures/nodes.ts';
 import { patching } from './measures/patching.ts';
 import { pipelineWait } from './measures/pipeline-wait.ts';
@@ -32,13 +36,14 @@ import { volumeCopy, volumeDistantCopy, volumeStreamMemory } from './measures/vo
 import { whatIf } from './measures/what-if.ts';
 
 export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
-  Footprint: [idleMemory, agentTraffic, agentUsage, probeCost],
-  API: [engineToSubscriber, mutationMeasure, bulkLabels, nodes, fanOut],
+  Footprint: [idleServer, idleAgent, idleFleet, agentUsage, probeCost],
+  API: [engineToSubscriber, mutationMeasure, nodeChanges, nodeList, bulkLabels, nodes, fanOut],
   Deployments: [stackDeploy, pipelineWait, gitSync],
   Patching: [patching],
   'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
   'Many hosts': [
+    fleetLabels,
     largeFleet,
     storm,
     nodeHealth,

@@ -1,6 +1,7 @@
 // Formats benchmark results as a table for the terminal or for bench/README.md.
 import { printTable } from '../lab/print-table.ts';
 import { measuresBySubject } from './measures.ts';
+import { headlineIds, waitIds } from './page.ts';
 import type { RowResult } from './rounds.ts';
 
 /** Rounds to three significant digits, but keeps all integer digits: 1,234 · 56.7 · 0.123. */
@@ -30,8 +31,8 @@ const toCells = (row: RowResult) => {
         : withUnit(compare === 'ratio' ? ratio : ours - reference),
     spread:
       row.rounds === 1 ? 'one round' : spread.map((value) => formatCompared(value, compare)).join(' to '),
-    goal: `≤ ${withUnit(goal)}`,
-    holds: holds ? 'yes' : 'missed',
+    goal: goal === null ? '' : `≤ ${withUnit(goal)}`,
+    holds: goal === null ? '' : holds ? 'yes' : 'missed',
   };
 };
 
@@ -50,15 +51,35 @@ const formatMarkdownRow = (result: RowResult): string => {
   return `| ${[title, ours, reference, compared, spread, goal, holds].join(' | ')} |`;
 };
 
-export const formatMarkdownTable = (results: readonly RowResult[]): string =>
-  [
-    '| what | Skep | reference | compared | spread | goal | holds |',
-    '| --- | --- | --- | --- | --- | --- | --- |',
+const tableHead = [
+  '| what | Skep | reference | compared | spread | goal | holds |',
+  '| --- | --- | --- | --- | --- | --- | --- |',
+];
+
+const formatSection = (title: string, results: readonly RowResult[]): string[] =>
+  results.length === 0 ? [] : [`| **${title}** | | | | | | |`, ...results.map(formatMarkdownRow)];
+
+export const formatMarkdownTables = (results: readonly RowResult[]): string => {
+  const select = (ids: readonly string[]): RowResult[] =>
+    ids.flatMap((id) => results.filter((result) => result.id === id));
+  const waits = select(waitIds).sort((a, b) => b.ours - a.ours);
+  const heldCount = waits.filter(({ holds }) => holds).length;
+  return [
+    '## What a user feels',
+    '',
+    ...tableHead,
+    ...select(headlineIds).map(formatMarkdownRow),
+    '',
+    '## Capacity and details',
+    '',
+    ...tableHead,
     ...Object.entries(measuresBySubject).flatMap(([subject, measures]) => {
-      const lines = measures
-        .flatMap(({ rows }) => rows)
-        .flatMap((row) => results.filter(({ id }) => id === row.id))
-        .map(formatMarkdownRow);
-      return lines.length === 0 ? [] : [`| **${subject}** | | | | | | |`, ...lines];
+      const ids = measures.flatMap(({ rows }) => rows.map(({ id }) => id));
+      return formatSection(subject, select(ids.filter((id) => ![...headlineIds, ...waitIds].includes(id))));
     }),
+    ...formatSection(
+      `The worst of ${waits.length} waits, of which ${heldCount} meet their goal`,
+      waits.slice(0, 1),
+    ),
   ].join('\n');
+};

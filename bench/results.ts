@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { formatMarkdownTable } from './print.ts';
+import { formatMarkdownTables } from './print.ts';
 import type { RowResult } from './rounds.ts';
 
 /** The latest results, as stored in results.json. */
@@ -60,7 +60,7 @@ export const replaceResultsTable = (text: string, { at, node, cpus, measures }: 
   return text.replace(
     tablePattern,
     (_, startMarker: string, endMarker: string) =>
-      `${startMarker}${caption}\n\n${formatMarkdownTable(measures)}\n${endMarker}`,
+      `${startMarker}${caption}\n\n${formatMarkdownTables(measures)}\n${endMarker}`,
   );
 };
 

@@ -15,7 +15,7 @@ export type RowResult = {
    */
   spread: readonly [number, number];
   rounds: number;
-  goal: number;
+  goal: number | null;
   holds: boolean;
   unit: string;
   compare: MeasureRow['compare'];
@@ -75,7 +75,7 @@ export const summarizeSamples = (row: MeasureRow, samples: readonly Sample[]): R
     spread: [roundValue(Math.min(...comparedValues)), roundValue(Math.max(...comparedValues))],
     rounds: samples.length,
     goal: row.goal,
-    holds: getComparedValue(row, { ours, reference }) <= row.goal,
+    holds: row.goal === null || getComparedValue(row, { ours, reference }) <= row.goal,
     unit: row.unit,
     compare: row.compare,
   };

@@ -17,6 +17,15 @@ export type BenchServer = {
   system: System;
 };
 
+/** Turns on full protection, which includes automatic pins. */
+export const protectCluster = async ({ graphql }: System, cluster: string): Promise<void> => {
+  const { updateCluster } = await graphql(
+    'mutation($input: UpdateClusterInput!) { updateCluster(input: $input) { state failure { message } } }',
+    { input: { cluster, protection: 'FULL' } },
+  );
+  if (updateCluster.state !== 'SUCCEEDED') throw new Error(`protection: ${JSON.stringify(updateCluster)}`);
+};
+
 /** Joins machines directly through the Docker API, so that they need no agent. */
 export const joinWithoutAgents = async (
   system: System,

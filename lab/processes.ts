@@ -10,7 +10,9 @@ import { fileURLToPath } from 'node:url';
 import type { LabHost } from './host.ts';
 import { prepareDatabaseEnv } from './test-database.ts';
 
-const getDistPath = (name: string): string => fileURLToPath(new URL(`../dist/${name}`, import.meta.url));
+/** Returns a file of this checkout's build, or of the one in SKEP_TEST_DIST, which `npm run bench -- --baseline` sets. */
+export const getDistPath = (name: string): string =>
+  join(process.env.SKEP_TEST_DIST ?? fileURLToPath(new URL('../dist', import.meta.url)), name);
 
 /**
  * Node flags for the server processes of tests; vitest.config.ts sets them. NODE_OPTIONS does not accept these V8 flags.

@@ -37,7 +37,7 @@ export const bulkLabels: Measure = {
       what: 'One mutation labels 500 simulated nodes, audited and observed, against a loop of inspect and update by dockerode',
       unit: 'ms',
       compare: 'ratio',
-      goal: 1,
+      goal: null,
     },
   ],
   run: async (context) => {

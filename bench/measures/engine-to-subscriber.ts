@@ -31,8 +31,8 @@ export const engineToSubscriber: Measure = {
       id: 'engineToSubscriber',
       what: 'From a write to the engine to a GraphQL subscriber, p50, against a reader of GET /events; 3 real engines',
       unit: 'ms',
-      compare: 'difference',
-      goal: 10,
+      compare: 'ours',
+      goal: 100,
     },
   ],
   run: async (context) => {

@@ -1,18 +1,12 @@
 // Measures what the routine probes of the overlay network cost an agent, and how soon they find a blocked port.
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { capabilities } from '../../protocol/capabilities.ts';
-import type { HostReport } from '../../protocol/report.ts';
-import { dataPathCommands } from '../../server/hosts/preflight/check-data-paths.ts';
 import { at } from '../../test/support/at.ts';
-import { seedFleet, serializeFleetHost } from '../../test/support/fleet.ts';
 import { until } from '../../test/support/until.ts';
+import { startConnectedFleet } from '../connected-fleet.ts';
 import { measureCpuMs } from '../cpu.ts';
 import { sendFleetCommand } from '../fleet-server.ts';
 import type { Measure, Sample } from '../measure.ts';
-import { startPeer } from '../peer.ts';
-import { startBenchServer } from '../server.ts';
 import { startThreeEngines } from '../three-engines.ts';
 
 /** Two rounds of probes. */
@@ -73,14 +67,6 @@ export const probeCost: Measure = {
   },
 };
 
-const allowProbes = (report: HostReport): object => ({
-  ...report,
-  allow: dataPathCommands,
-  capabilities: [capabilities.routineProbes],
-  swarm: { ...report.swarm, nodeAddress: report.addresses[0]?.address },
-  overlay: { mtu: 1_500 },
-});
-
 export const probeDetection: Measure = {
   maxRounds: 1,
   rows: [
@@ -93,22 +79,7 @@ export const probeDetection: Measure = {
     },
   ],
   run: async (context) => {
-    const { system, request } = await startBenchServer(context, { nodes: context.short ? 5 : 1_000 });
-    const { server, dir } = system;
-    const { nodes } = await request(
-      '{ nodes(first: 1000, filter: { role: [WORKER] }) { edges { node { id } } } }',
-    );
-    const nodeIds: string[] = nodes.edges.map(({ node }: { node: { id: string } }) => node.id);
-    await server.stop();
-    const hosts = seedFleet(join(dir, 'data/skep.db'), nodeIds.length, { nodeIds })
-      .map(serializeFleetHost)
-      .map((host) => ({ ...host, report: allowProbes(host.report as HostReport) }));
-    const fleet = await startPeer(context, 'fleet', {
-      url: server.socketUrl.replace(/graphql$/, 'agent'),
-      hosts,
-    });
-    await server.start();
-    await sendFleetCommand(fleet, 'dial');
+    const { request, fleet } = await startConnectedFleet(context, context.short ? 5 : 1_000);
     // The probes that follow the start of the server come before the rounds.
     await delay(context.short ? 0 : windowMs);
     await until(

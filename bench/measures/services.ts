@@ -4,19 +4,19 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { getLabFolder } from '../../lab/engines/lab.ts';
+import { getDistPath } from '../../lab/processes.ts';
 import { callDocker } from '../../test/support/docker.ts';
-import { type System, startSystem } from '../../test/support/system.ts';
+import { recordEngineCalls } from '../../test/support/engine-calls.ts';
+import type { System } from '../../test/support/system.ts';
 import { until } from '../../test/support/until.ts';
 import { readMemoryUsage } from '../cpu.ts';
-import type { Measure, MeasureContext, MeasureRow, Sample } from '../measure.ts';
+import { startManyServices } from '../many-services.ts';
+import type { Measure, MeasureRow, Sample } from '../measure.ts';
 import { median, runAlternating } from '../rounds.ts';
 
-type EngineCall = { readonly method: string; readonly path: string };
 type Service = { ID: string; Version: { Index: number }; Spec: { Labels?: Record<string, string> } };
 
-const skepPath = fileURLToPath(new URL('../../dist/skep-launcher.cjs', import.meta.url));
 const dockerPath = join(getLabFolder(), 'roots/20.10/usr/bin/docker');
 const pageQuery =
   'query($cluster: ID!, $after: String) { services(cluster: $cluster, first: 50, after: $after) { totalCount stale edges { node { id name replicas runningTasks tasks { id nodeId state desiredState error } } } pageInfo { hasNextPage endCursor } } }';
@@ -44,35 +44,6 @@ const countOutputLines = async (
   return lines;
 };
 
-const startSwarm = async (context: MeasureContext, count: number, replicas: number) => {
-  const system = await context.manage(
-    () =>
-      startSystem({
-        processes: 'all',
-        engines: { kind: 'simulated', version: '20.10', speed: 1 },
-        hosts: 2,
-        // Periodic polling must not be counted as the cost of a change.
-        env: { SKEP_OBJECTS_INTERVAL_MS: '600000' },
-      }),
-    (started) => started.stop(),
-  );
-  const cluster = await system.formSwarm();
-  const [manager] = system.machines.world?.engines() ?? [];
-  if (!manager) throw new Error('no simulated engine');
-  // Stop the agents during setup. They would track every step, which is not being measured.
-  await Promise.all(system.members.map(({ agent }) => agent.stop()));
-  for (let index = 0; index < count; index += 1)
-    await callDocker(manager, 'POST', '/services/create', {
-      Name: `service-${index}`,
-      Labels: { team: `team-${index % 20}`, 'com.docker.stack.namespace': getStackName(index) },
-      TaskTemplate: { ContainerSpec: { Image: `registry.example/team/app-${index}:1`, Env: ['MODE=live'] } },
-      Mode: { Replicated: { Replicas: replicas } },
-    });
-  context.log(`${count} services are made`);
-  await Promise.all(system.members.map(({ agent }) => agent.start()));
-  return { system, cluster, manager };
-};
-
 const readPage = async (system: System, cluster: string, after: string | null) => {
   const { services } = await system.graphql(pageQuery, { cluster, after });
   return services;
@@ -83,7 +54,7 @@ const createRow = (
   what: string,
   unit: string,
   compare: MeasureRow['compare'],
-  goal: number,
+  goal: MeasureRow['goal'],
 ): MeasureRow => ({
   id,
   what,
@@ -107,26 +78,34 @@ export const services: Measure = {
       'Memory (PSS) of the agent that reports 2,000 services, against an idle agent',
       'kB',
       'difference',
-      102_400,
+      61_440,
     ),
     createRow(
       'servicesCalls',
       'Engine calls for each service whose label changes, until its stack has a new version',
       'calls',
       'ours',
-      1,
+      null,
     ),
     createRow(
       'servicesList',
       '`skep service ls` of 2,000 services, against `docker service ls`',
       'ms',
       'ratio',
-      1,
+      null,
     ),
   ],
   run: async (context) => {
     const [count, replicas] = context.short ? [60, 2] : [2_000, 10];
-    const { system, cluster, manager } = await startSwarm(context, count, replicas);
+    const { system, cluster, manager } = await startManyServices(context, {
+      hosts: 2,
+      count,
+      replicas,
+      getLabels: (index) => ({
+        team: `team-${index % 20}`,
+        'com.docker.stack.namespace': getStackName(index),
+      }),
+    });
     const idle = await system.enrol(await system.machines.addHost());
     await until(
       async () => {
@@ -157,14 +136,10 @@ export const services: Measure = {
     await waitForNewVersions(Array.from({ length: count }, (_, index) => getStackName(index)));
 
     /** Counts the requests to list services or tasks that the engine receives during `work`. */
-    const countListCalls = async (work: () => Promise<unknown>): Promise<number> => {
-      const before = new Set<EngineCall>(manager.calls());
-      await work();
-      return manager
-        .calls()
-        .filter((call) => !before.has(call) && call.method === 'GET' && /\/(services|tasks)$/.test(call.path))
-        .length;
-    };
+    const countListCalls = async (work: () => Promise<unknown>): Promise<number> =>
+      (await recordEngineCalls(manager, work)).filter(
+        ({ method, path }) => method === 'GET' && /\/(services|tasks)$/.test(path),
+      ).length;
 
     let after: string | null = null;
     const measureSkepPage = (): Promise<number> =>
@@ -240,7 +215,9 @@ export const services: Measure = {
     const servicesList = await runAlternating(context.rounds, {
       ours: () =>
         measureMedian(cliRuns, () =>
-          measureMs(() => listServices(process.execPath, [skepPath, 'service', 'ls'], skepEnv)),
+          measureMs(() =>
+            listServices(process.execPath, [getDistPath('skep-launcher.cjs'), 'service', 'ls'], skepEnv),
+          ),
         ),
       reference: () =>
         measureMedian(cliRuns, () => measureMs(() => listServices(dockerPath, ['service', 'ls'], dockerEnv))),

@@ -15,7 +15,13 @@ import { parseBody } from './request-body.ts';
 import { findRoute } from './routes.ts';
 
 /** A request that an engine responded to, recorded so that tests can count requests. */
-export type CallRecord = { readonly method: string; readonly path: string; readonly status: number };
+export type CallRecord = {
+  readonly method: string;
+  readonly path: string;
+  readonly status: number;
+  /** The size of the response's body, or 0 for a stream. */
+  readonly bytes: number;
+};
 
 export type EngineServer = {
   listen(): Promise<void>;
@@ -134,7 +140,10 @@ export const createEngineServer = ({
     const path = rest ?? url.pathname;
     const [, archiveContainer] = /^\/containers\/([^/]+)\/archive$/.exec(path) ?? [];
     const method = request.method === 'HEAD' && !archiveContainer ? 'GET' : (request.method ?? 'GET');
-    response.on('finish', () => onResponse({ method, path, status: response.statusCode }));
+    response.on('finish', () => {
+      const bytes = Number(response.getHeader('Content-Length') ?? 0);
+      onResponse({ method, path, status: response.statusCode, bytes });
+    });
     response.setHeader('Api-Version', profile.apiVersion);
     response.setHeader('Docker-Experimental', 'false');
     response.setHeader('Ostype', 'linux');

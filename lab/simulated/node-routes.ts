@@ -5,7 +5,7 @@ import { recordEffect, recordSpecChanges } from './effects.ts';
 import { getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Availability, Cluster, Engine, NodeSpec, Role, SwarmNode, World } from './model.ts';
 import { removeNode, toNodeJson, writeNode } from './nodes.ts';
-import { type Filters, parseFilters, parseFlag, parseVersion } from './query.ts';
+import { type Filters, hasLabel, parseFilters, parseFlag, parseVersion } from './query.ts';
 import { assertDemotable, demote, promote } from './roles.ts';
 import { reschedule } from './schedule.ts';
 
@@ -26,12 +26,6 @@ const findNode = (cluster: Cluster, ref: string): SwarmNode => {
   if (matches.length > 1)
     throw new ApiError(400, `node ${ref} is ambiguous (${matches.length} matches found)`);
   return first;
-};
-
-const hasLabel = (labels: Readonly<Record<string, string>>, filter: string): boolean => {
-  const separator = filter.indexOf('=');
-  const key = separator < 0 ? filter : filter.slice(0, separator);
-  return Object.hasOwn(labels, key) && (separator < 0 || labels[key] === filter.slice(separator + 1));
 };
 
 const assertFilterValues = (kind: string, values: readonly string[], allowed: readonly string[]): void => {

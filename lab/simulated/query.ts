@@ -56,3 +56,10 @@ export const parseFilters = (
   }
   return filters;
 };
+
+/** @param filter a value of the filter `label`: a key, or `key=value`. */
+export const hasLabel = (labels: Readonly<Record<string, unknown>>, filter: string): boolean => {
+  const separator = filter.indexOf('=');
+  const key = separator < 0 ? filter : filter.slice(0, separator);
+  return Object.hasOwn(labels, key) && (separator < 0 || labels[key] === filter.slice(separator + 1));
+};

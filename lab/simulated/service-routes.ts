@@ -6,11 +6,11 @@ import { isDisplaced } from './constraints.ts';
 import { getContainerId, getTaskExitCode } from './containers.ts';
 import { publishSwarmEvent } from './events.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
-import { getObject, getString, type JsonObject } from './json-fields.ts';
+import { getObject, getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import { bumpVersion, type Cluster, type Engine, type Service, type Task, type World } from './model.ts';
 import { withNetworkIds } from './network-routes.ts';
 import { getPortStatus, getServiceEndpoint } from './published-ports.ts';
-import { parseFilters, parseVersion } from './query.ts';
+import { hasLabel, parseFilters, parseVersion } from './query.ts';
 import { reschedule, stopService } from './schedule.ts';
 import { assertNoServiceConflicts } from './service-conflicts.ts';
 import { getServiceStatus, groupTasksByService, isUpToDate, startServiceUpdate } from './service-update.ts';
@@ -115,6 +115,9 @@ export const listServices = async (
       ),
     )
     .filter((service) => (filters.get('id') ?? [service.id]).some((id) => service.id.startsWith(id)))
+    .filter(({ spec: { Labels } }) =>
+      (filters.get('label') ?? []).every((label) => isJsonObject(Labels) && hasLabel(Labels, label)),
+    )
     .map((service) => ({
       ...toServiceJson(cluster, service),
       ...(tasks ? { ServiceStatus: getServiceStatus(cluster, service, tasks.get(service.id) ?? []) } : {}),

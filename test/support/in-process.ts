@@ -3,7 +3,6 @@
 import { openSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { HostNetwork } from '../../agent/observe/host-network.ts';
 import type * as InsideAgent from '../../lab/inside/agent.ts';
 import type * as InsideServer from '../../lab/inside/server.ts';
@@ -11,6 +10,7 @@ import {
   type AgentProcess,
   createAgentEnv,
   getAgentPaths,
+  getDistPath,
   reservePort,
   type ServerProcess,
   type startAgent,
@@ -23,9 +23,8 @@ import { createClockFromSpec } from '../../shared/fast-clock.ts';
 import { createFreezableClock, type WithFrozenClock } from './frozen-clock.ts';
 
 const require = createRequire(import.meta.url);
-const dist = fileURLToPath(new URL('../../dist/', import.meta.url));
-const loadServer = (): typeof InsideServer => require(join(dist, 'inside-server.cjs'));
-const loadAgent = (): typeof InsideAgent => require(join(dist, 'inside-agent.cjs'));
+const loadServer = (): typeof InsideServer => require(getDistPath('inside-server.cjs'));
+const loadAgent = (): typeof InsideAgent => require(getDistPath('inside-agent.cjs'));
 
 /** Stands in for the methods that only a separate process supports. */
 const throwNeedsProcess = (): never => {
@@ -49,7 +48,7 @@ export const startInProcessServer = async ({
   slowReaderLimits,
   hasRealTimeouts = false,
   clock: ownClock,
-  web = join(dist, 'web'),
+  web = getDistPath('web'),
 }: {
   dir: string;
   port?: number;
@@ -91,8 +90,8 @@ export const startInProcessServer = async ({
     app = await createApp({
       config,
       clock: freezable.clock,
-      migrations: join(dist, 'migrations'),
-      program: join(dist, 'server.cjs'),
+      migrations: getDistPath('migrations'),
+      program: getDistPath('server.cjs'),
       web,
       showFirstStart: ({ key }) => {
         adminKey = key;
