@@ -1,6 +1,7 @@
 // The configuration for `npx vitest run FILE`. The suites in test/suites.config.ts are built from the same options.
 import { accessSync, constants, statfsSync } from 'node:fs';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
+import { startupFlags } from './server/platform/v8-flags.ts';
 import { LongestFirstSequencer } from './test/sequencer.ts';
 
 /** Databases sync to disk at each change, so temporary files go to memory if there is enough of it. */
@@ -15,9 +16,6 @@ const findMemoryFolder = (): string | null => {
 };
 /** The default of macOS leaves too little of the 103 bytes of a socket path, and /tmp is a symbolic link there. */
 const temporaryFolder = process.platform === 'darwin' ? '/private/tmp' : findMemoryFolder();
-
-/** V8 spends a second of CPU per server on optimizing Prisma's WebAssembly, and tests start hundreds of them. */
-const serverFlags = ['--no-wasm-tier-up', '--no-wasm-dynamic-tiering'];
 
 /** Options that Vitest applies once per run. */
 export const rootOptions = {
@@ -40,13 +38,13 @@ export const projectOptions = {
     SKEP_MUTATIONS_PER_MINUTE: '1000000',
     SKEP_REVEALS_PER_HOUR: '1000000',
     SKEP_CHECK_WRITES: 'true',
-    SKEP_TEST_SERVER_FLAGS: serverFlags.join(' '),
     ...(temporaryFolder && { TMPDIR: temporaryFolder }),
   },
   globalSetup: ['test/support/postgres-setup.ts'],
   setupFiles: ['test/support/setup.ts'],
   pool: 'forks',
-  execArgv: serverFlags,
+  // Most servers of the tests run inside the worker.
+  execArgv: [...startupFlags],
   // Without isolation, a worker loads the sources once instead of once per file.
   isolate: false,
 } satisfies ViteUserConfig['test'];

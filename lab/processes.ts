@@ -14,10 +14,7 @@ import { prepareDatabaseEnv } from './test-database.ts';
 export const getDistPath = (name: string): string =>
   join(process.env.SKEP_TEST_DIST ?? fileURLToPath(new URL('../dist', import.meta.url)), name);
 
-/**
- * Node flags for the server processes of tests; vitest.config.ts sets them. NODE_OPTIONS does not accept these V8 flags.
- * The demo and the benchmarks have none.
- */
+/** Additional Node flags for the server, such as those of the profiler. */
 export const getServerNodeFlags = (): string[] => process.env.SKEP_TEST_SERVER_FLAGS?.split(' ') ?? [];
 
 /** Spawns a child process and appends every line of its output to a log file. */

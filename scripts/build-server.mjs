@@ -11,12 +11,12 @@ const nodeModules = fileURLToPath(new URL('../node_modules', import.meta.url));
 const explainSqliteLoad = fileURLToPath(new URL('./explain-sqlite-load.mjs', import.meta.url));
 
 /**
- * Prisma's query compilers are 4.5 MB each and a server uses one, so they are copied next to the bundle.
+ * Prisma's query compilers are 2.3 MB each and a server uses one, so they are copied next to the bundle.
  * The keys are the imports in Prisma's generated client, without the file extension.
  */
 export const queryCompilers = {
-  '@prisma/client/runtime/query_compiler_fast_bg.sqlite.wasm-base64': 'query-compiler-sqlite.cjs',
-  '@prisma/client/runtime/query_compiler_fast_bg.postgresql.wasm-base64': 'query-compiler-postgresql.cjs',
+  '@prisma/client/runtime/query_compiler_small_bg.sqlite.wasm-base64': 'query-compiler-sqlite.cjs',
+  '@prisma/client/runtime/query_compiler_small_bg.postgresql.wasm-base64': 'query-compiler-postgresql.cjs',
 };
 
 /** @type {import('esbuild').Plugin} */
@@ -75,6 +75,21 @@ const buildParserWorker = async () => {
 };
 
 /**
+ * V8 stores a source at two bytes per character if a single one is outside Latin-1. esbuild escapes such characters,
+ * except in tagged templates, regular expressions and comments.
+ *
+ * @param {string} source
+ * @throws Error with the first such character and the code before it
+ */
+const assertOneByteSource = (source) => {
+  const index = source.search(/[\u0100-\uffff]/);
+  if (index < 0) return;
+  throw new Error(
+    `The character ${source[index]} would double the size of the server's source in memory. Move it into a plain string: ${source.slice(index - 60, index + 1)}`,
+  );
+};
+
+/**
  * @param {string} entry
  * @param {string} outfile must be in dist/, because the bundle loads files from its own folder
  * @param {readonly string[]} external packages to leave out of the bundle
@@ -87,8 +102,7 @@ export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/serv
     entryPoints: [entry],
     outfile,
     external: ['*.node', ...external],
-    // V8 keeps the source in memory, at two bytes per character if a single comment is not ASCII. Names and short
-    // lines remain, so that stack traces are useful without the source map.
+    // V8 keeps the source in memory. Names and short lines remain, so that stack traces are useful without the source map.
     minifyWhitespace: true,
     lineLimit: 120,
     // Packages import both the CommonJS and the ES build of graphql, and two copies reject each other's schemas.
@@ -106,6 +120,7 @@ export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/serv
     banner: { js: `${hashbang}\nconst bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
     plugins: [externalQueryCompilers, sqlitePrebuilds],
   });
+  assertOneByteSource(outputFiles.find(({ path }) => path.endsWith('.cjs'))?.text ?? '');
   const compilers = Object.entries(queryCompilers).map(([name, file]) => ({
     path: `dist/${file}`,
     contents: readFileSync(`${nodeModules}/${name}.js`),

@@ -9,6 +9,7 @@ import { findNodeWarnings } from './config/node-support.ts';
 import { type FirstStart, formatFirstStart } from './first-start.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { createLog } from './platform/log.ts';
+import { setStartupFlags } from './platform/v8-flags.ts';
 
 const findExistingPath = (paths: readonly string[]): string | undefined =>
   paths.map((path) => fileURLToPath(new URL(path, import.meta.url))).find((path) => existsSync(path));
@@ -108,6 +109,7 @@ const start = async (): Promise<void> => {
   isStandby = false;
 };
 
+setStartupFlags();
 const [name, ...args] = process.argv.slice(2);
 const exitWithError = (error: unknown): void => {
   process.stderr.write(`skep-server: ${getErrorMessage(error)}\n`);

@@ -4,7 +4,7 @@ import type { Clock } from '../../shared/clock.ts';
 import { maxUnbudgetedBytes } from '../../shared/request-size.ts';
 import { createBytePool } from '../platform/byte-pool.ts';
 import { Failure } from '../platform/failure.ts';
-import { limitHeapGrowth } from '../platform/heap-growth.ts';
+import { limitHeapGrowth } from '../platform/v8-flags.ts';
 import { maxBodyBytes, maxValueBodyBytes } from './request-limits.ts';
 
 /** With the default `waitSeconds`, the response still arrives within the minute that proxies allow. */

@@ -119,7 +119,7 @@ const listOverrideSteps = ({ state, guards, overrides }: Operation): NextStep[] 
   return [
     repeatStep(
       'To do it anyway, repeat it with an override and a reason',
-      sh`--override ${[...names].join(',')} --reason '…'`,
+      `${sh`--override ${[...names].join(',')}`} --reason '…'`,
     ),
   ];
 };

@@ -10,14 +10,16 @@ let wasmModule: WebAssembly.Module | undefined;
 
 const compilerWasm = {
   // @ts-expect-error Prisma has no types for its own files.
-  getRuntime: () => import('@prisma/client/runtime/query_compiler_fast_bg.postgresql.mjs'),
+  getRuntime: () => import('@prisma/client/runtime/query_compiler_small_bg.postgresql.mjs'),
   getQueryCompilerWasmModule: async () => {
-    // @ts-expect-error Prisma has no types for its own files.
-    const { wasm } = await import('@prisma/client/runtime/query_compiler_fast_bg.postgresql.wasm-base64.mjs');
+    const { wasm } = await import(
+      // @ts-expect-error Prisma has no types for its own files.
+      '@prisma/client/runtime/query_compiler_small_bg.postgresql.wasm-base64.mjs'
+    );
     wasmModule ??= new WebAssembly.Module(Buffer.from(wasm, 'base64'));
     return wasmModule;
   },
-  importName: './query_compiler_fast_bg.js',
+  importName: './query_compiler_small_bg.js',
 };
 
 /** `configOverride` is Prisma's own hook for its tests; package.json pins the version. */

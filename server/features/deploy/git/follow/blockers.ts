@@ -124,7 +124,7 @@ const waitForProtection = (
   commitId: string,
   refusal: FailureInfo,
 ): AttemptIssue => {
-  const overrideFlags = sh`--commit ${shortenCommitId(commitId)} --override protected-data --reason '…'`;
+  const overrideFlags = `${sh`--commit ${shortenCommitId(commitId)}`} --override protected-data --reason '…'`;
   const nextSteps = [
     ...(refusal.nextSteps ?? []),
     createSyncStep(deps, source, 'When the data is safe, sync again'),
