@@ -5,10 +5,11 @@ import type { ActionName, MutationRequest } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ServiceImpact } from '../../operations/service-impact.ts';
 import { listSubjects, noEffect, type TaskEffect } from '../../operations/task-effect.ts';
-import { catchFailure, Failure } from '../../platform/failure.ts';
+import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import { serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
+import { createConstraintMatcher } from '../tasks/constraints.ts';
 import { isEligibleNode } from '../tasks/placement.ts';
 import { buildClusterModel, type ClusterModel } from './impact/cluster-model.ts';
 import { analyzeChange } from './impact/impact.ts';
@@ -122,6 +123,26 @@ export const analyzeNodeEffect = async (
 };
 
 /**
+ * Whether each node keeps its availability, and its result of every constraint. No task can then stop or start, and the
+ * list of tasks, which is many times larger than that of services, is not needed. The services are read live.
+ */
+const keepsPlacement = async (
+  workload: WorkloadReader,
+  clusterId: string,
+  current: ReadonlyMap<string, NodeObservation>,
+  changed: readonly NodeObservation[],
+): Promise<boolean> => {
+  const pairs = changed.map((after) => ({ before: current.get(after.id) ?? after, after }));
+  if (pairs.some(({ before, after }) => before === after || before.availability !== after.availability))
+    return false;
+  const constraints = await workload.readConstraints(clusterId).catch(ignoreFailure);
+  if (constraints === null) return false;
+  return constraints
+    .map(createConstraintMatcher)
+    .every((matches) => pairs.every(({ before, after }) => matches(before) === matches(after)));
+};
+
+/**
  * A workload that cannot be read yields the warning WORKLOAD_UNKNOWN.
  * @param nodes all nodes of the cluster, as they are now.
  * @param targets the requested nodes, as they are afterwards.
@@ -139,6 +160,7 @@ export const predictNodeEffect = async (
   );
   const requested = { nodes: targets };
   if (changed.length === 0) return { ...noEffect, requested };
+  if (await keepsPlacement(workload, clusterId, current, changed)) return { ...noEffect, requested };
   const changedIds = changed.map(({ id }) => id);
   const state = await workload.readImpactState(clusterId, nodes, changedIds).catch(catchFailure);
   if (state instanceof Failure) {

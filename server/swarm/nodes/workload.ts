@@ -9,6 +9,7 @@ import type { HostDeps } from '../../hosts/deps.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
+import { createReadCoalescer } from '../../platform/read-coalescer.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
@@ -94,6 +95,7 @@ export const createWorkloadReader = ({
     );
     return { services, tasks: tasks.map((task) => ({ ...task, state: task.state.toUpperCase() })) };
   };
+  const coalesce = createReadCoalescer(1);
   const readSpecs = async (clusterId: string) => {
     const body = { kind: 'ReadServices', ofService: null } as const;
     const { services } = await queryManager(deps, clusterId, body, previewTimeoutMs);
@@ -142,6 +144,14 @@ export const createWorkloadReader = ({
     },
     /** Reads the specs of all services, by id. */
     readSpecs,
+    /**
+     * Reads the distinct placement constraints of all services. Concurrent callers share one read.
+     * @throws Failure like `ofCluster`.
+     */
+    readConstraints: (clusterId: string): Promise<string[]> =>
+      coalesce(clusterId, async () => [
+        ...new Set([...(await readSpecs(clusterId)).values()].flatMap(({ constraints }) => constraints)),
+      ]),
     readResources,
     checkWaitingTasks,
     checkHold,
