@@ -25,6 +25,7 @@ import { openRevokedSecret } from './link/revoked-secret.ts';
 import type { Log } from './log.ts';
 import { createEngineStartObserver } from './observe/engine-start.ts';
 import { type HostNetwork, systemNetwork } from './observe/host-network.ts';
+import { createInfoReader } from './observe/info-reader.ts';
 import { createHostObserver } from './observe/observe.ts';
 import { createOverlayObserver } from './observe/overlay.ts';
 import { createReporter } from './observe/report.ts';
@@ -95,6 +96,7 @@ export async function startAgent({
   const engineStart = createEngineStartObserver({ engine, socketPath: config.dockerSocket, clock });
   const observe = createHostObserver({
     engine,
+    readInfo: createInfoReader({ engine, clock }),
     agentVersion: version,
     allow: [
       ...config.allow,

@@ -27,6 +27,8 @@ export const capabilities = {
   stopTasks: 'stop-tasks',
   /** SendDatagrams takes `isRoutine`. Older agents would fill Docker's log with each probe. */
   routineProbes: 'routine-probes',
+  /** ReadCluster takes `managersOnly`. Older agents would send all nodes. */
+  managerReads: 'manager-reads',
 } as const;
 
 export const capabilityNames: readonly string[] = Object.values(capabilities);

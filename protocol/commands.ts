@@ -192,10 +192,12 @@ export const commands = {
   }),
   /**
    * `known` is the `state` of an earlier result. If the agent still has that list, it sends only the changed nodes.
-   * `withNodeEvents` is no command of its own, which the allow lists of existing hosts would lack.
+   * `withNodeEvents` is no command of its own, which the allow lists of existing hosts would lack. With `managersOnly`, the
+   * result has all managers and no other node.
    */
   ReadCluster: defineCommand('read', 'reads', {
     known: optionalStringSchema,
+    managersOnly: z.nullish(booleanSchema),
     withNodeEvents: z.nullish(booleanSchema),
   }),
   ReadConfigData: defineCommand('read', 'swarm-secrets', { id: stringSchema }),

@@ -4,32 +4,31 @@ import { bundleOptions, disableWsAddons } from './bundle-options.mjs';
 import { listBundledPackages } from './bundled-packages.mjs';
 import { createLicenseFiles } from './license-notices.mjs';
 
-/** dockerode needs these for engines over SSH and for BuildKit. They are several times the size of the agent. */
-const excludedPackages = ['ssh2', '@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs'];
+/** dockerode needs these for engines over SSH and to build images. They are several times the size of the agent. */
+const excludedPackages = [
+  'ssh2',
+  '@grpc/grpc-js',
+  '@grpc/proto-loader',
+  'protobufjs',
+  'tar-fs',
+  '@balena/dockerignore',
+];
 
 /** The agent controls Docker on every host, so a new transitive dependency must be reviewed before it is bundled. */
 const allowedPackages = [
-  '@balena/dockerignore',
   '@pinojs/redact',
   'agent-base',
   'atomic-sleep',
-  'bl',
-  'chownr',
   'debug',
   'docker-modem',
   'dockerode',
-  'end-of-stream',
-  'fs-constants',
   'https-proxy-agent',
   'inherits',
-  'mkdirp-classic',
   'ms',
   'on-exit-leak-free',
-  'once',
   'pino',
   'pino-std-serializers',
   'proxy-agent-negotiate',
-  'pump',
   'quick-format-unescaped',
   'readable-stream',
   'safe-buffer',
@@ -37,11 +36,8 @@ const allowedPackages = [
   'sonic-boom',
   'split-ca',
   'string_decoder',
-  'tar-fs',
-  'tar-stream',
   'thread-stream',
   'util-deprecate',
-  'wrappy',
   'ws',
   'zod',
 ];

@@ -8,10 +8,10 @@ import { type EngineSwarm, isAutolocked, writeSwarm } from '../engine/write-swar
 import { afterWrite, CommandFailure } from './failure.ts';
 
 /** Reads GET /swarm and GET /nodes. The join tokens and the unlock key are returned only as digests. */
-export async function readCluster(engine: Engine) {
+export async function readCluster(engine: Engine, { managersOnly = false } = {}) {
   const [[{ JoinTokens: tokens, ...swarm }, unlockKeyDigest], nodes] = await Promise.all([
     readSwarmAndKeyDigest(engine),
-    engine.nodes(),
+    managersOnly ? engine.managers() : engine.nodes(),
   ]);
   return {
     swarm,

@@ -99,8 +99,10 @@ export function createExecute({
   const lastServices = createServiceCache();
   const readClusterChanges = async ({
     known = null,
+    managersOnly,
     withNodeEvents,
-  }: CommandBodyOf<'ReadCluster'>): Promise<Required<ResultOf<'ReadCluster'>>> => {
+  }: CommandBodyOf<'ReadCluster'>): Promise<ResultOf<'ReadCluster'>> => {
+    if (managersOnly) return readCluster(engine, { managersOnly });
     const { nodes, ...cluster } = await readCluster(engine);
     lastRead.replaceAll(nodes);
     const nodeChanges = diffNodes(nodes, known);

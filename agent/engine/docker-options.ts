@@ -49,3 +49,9 @@ export function dial(docker: Docker, request: DialRequest): Promise<unknown> {
     );
   });
 }
+
+/**
+ * dockerode puts ids into the path unescaped. The round trip through a Buffer replaces lone surrogates, which JSON
+ * allows and `encodeURIComponent` rejects.
+ */
+export const encode = (id: string): string => encodeURIComponent(Buffer.from(id).toString());

@@ -1,5 +1,5 @@
 // Runs a call to the Docker Engine: negotiates the API version, applies the timeout and maps errors to CommandFailure.
-import { IncomingMessage } from 'node:http';
+import { type IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
 import type * as z from 'zod/mini';
 import { getErrorMessage } from '../../shared/error-message.ts';
@@ -31,13 +31,14 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The state of one call. `method`, `path` and `status` describe its latest HTTP request. */
+/** The state of one call. `method`, `path`, `status` and `headers` describe its latest HTTP request. */
 interface ActiveCall extends CallOptions {
   readonly signal: AbortSignal;
   readonly isStream?: boolean;
   method: string;
   path: string;
   status: number | null;
+  headers?: IncomingHttpHeaders;
 }
 
 /**
@@ -77,6 +78,7 @@ export function createEngineCall({
       },
       onResponse: ({ statusCode, headers }) => {
         active.status = statusCode ?? null;
+        active.headers = headers;
         const version = headers['api-version'];
         if (typeof version === 'string' && /^\d+\.\d+$/.test(version)) engineVersion = version;
       },
@@ -163,6 +165,12 @@ export function createEngineCall({
     run: async (call: DockerCall, options: CallOptions): Promise<void> => {
       await withTimeout(options, (active) => executeTraced(call, active));
     },
+    /** Returns a header of the response, and ignores its body. */
+    header: (call: DockerCall, name: string, options: CallOptions): Promise<string | undefined> =>
+      withTimeout(options, async (active) => {
+        await executeTraced(call, active);
+        return active.headers?.[name]?.toString();
+      }),
     /** The timeout applies only until the headers arrive. Abort `signal` to end the stream. */
     stream: (call: DockerCall, timeoutMs: number, signal: AbortSignal): Promise<IncomingMessage> =>
       withTimeout({ kind: 'read', timeoutMs }, async (active) => {

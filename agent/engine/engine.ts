@@ -3,9 +3,9 @@ import type { IncomingMessage } from 'node:http';
 import type Docker from 'dockerode';
 import type * as z from 'zod/mini';
 import { hasRecoveredFromError } from '../../protocol/report.ts';
-import * as disk from './disk-schemas.ts';
+import { createDiskCalls } from './disk-calls.ts';
 import type { DockerCall } from './docker-client.ts';
-import { dial, withBody, withoutBody, withRegistryAuth } from './docker-options.ts';
+import { dial, encode, withBody, withoutBody, withRegistryAuth } from './docker-options.ts';
 import { type CallOptions, createEngineCall } from './engine-call.ts';
 import * as schemas from './engine-schemas.ts';
 import type { EngineTrace } from './engine-trace.ts';
@@ -62,12 +62,6 @@ export type EngineNode = z.infer<typeof schemas.nodeSchema>;
 
 export type EngineService = z.infer<typeof schemas.serviceSchema>;
 
-/**
- * dockerode puts ids into the path unescaped. The round trip through a Buffer replaces lone surrogates, which JSON
- * allows and `encodeURIComponent` rejects.
- */
-const encode = (id: string): string => encodeURIComponent(Buffer.from(id).toString());
-
 const getSecretOrConfig = (
   docker: Docker,
   kind: SecretOrConfigKind,
@@ -93,7 +87,7 @@ export function createEngine({
   deadlines?: Partial<EngineTimeouts>;
 }) {
   const engineCall = createEngineCall({ socketPath, onCallEnd: called });
-  const { json, run, stream, hijack } = engineCall;
+  const { json, run, header, stream, hijack } = engineCall;
   const { readMs, clusterReadMs, writeMs, joinMs, recoverMs, diskMs } = { ...defaultTimeouts, ...deadlines };
   const localRead: CallOptions = { kind: 'read', timeoutMs: readMs };
   const clusterRead: CallOptions = { kind: 'read', timeoutMs: clusterReadMs };
@@ -145,6 +139,8 @@ export function createEngine({
       }),
     version: () => json((docker) => docker.version(), schemas.versionSchema, localRead),
     ping: () => ping(readMs),
+    /** Such as `active/worker` or `inactive`. Engines before 23.0 do not report it. */
+    swarmState: () => header((docker) => docker.ping(), 'swarm', localRead),
     /** One JSON object per line, in arbitrary chunks, until `signal` aborts or the engine stops. */
     swarmEvents: (signal: AbortSignal): Promise<IncomingMessage> =>
       stream((docker) => docker.getEvents({ filters: eventFilters }), readMs, signal),
@@ -179,6 +175,12 @@ export function createEngine({
     },
 
     nodes: () => json((docker) => docker.listNodes(), schemas.nodesSchema, clusterRead),
+    managers: () =>
+      json(
+        (docker) => docker.listNodes({ filters: JSON.stringify({ role: ['manager'] }) }),
+        schemas.nodesSchema,
+        clusterRead,
+      ),
     node: (id: string) =>
       json((docker) => docker.getNode(encode(id)).inspect(), schemas.nodeSchema, clusterRead),
     /** Replaces the whole spec, so omitted fields are removed. */
@@ -357,41 +359,6 @@ export function createEngine({
       run((docker) => docker.getExec(encode(id)).resize(withoutBody({ w: columns, h: rows })), write),
 
     ...createVolumeCalls(engineCall, { localRead, write, diskRead }),
-    /** Avoids the walk of `diskUsage` from API 1.42 on. */
-    buildCache: () => {
-      const query = { type: 'build-cache' };
-      // Docker.df does not send its options.
-      return json(
-        (docker) => dial(docker, { method: 'GET', path: '/system/df', query }),
-        disk.diskUsageSchema,
-        diskRead,
-      );
-    },
-    pruneBuildCache: (all: boolean) => {
-      // Docker.pruneBuilder does not send its options.
-      const call: DockerCall = (docker) =>
-        dial(docker, { method: 'POST', path: '/build/prune', query: { all } });
-      return json(call, disk.prunedSchema, diskWrite);
-    },
-    images: () => {
-      // dockerode's typings omit this parameter.
-      const options = { 'shared-size': true } as Docker.ListImagesOptions;
-      return json((docker) => docker.listImages(options), disk.imagesSchema, diskList);
-    },
-    allContainers: () =>
-      json((docker) => docker.listContainers({ all: true }), disk.allContainersSchema, diskList),
-    /** Unlike `images`, it does not compute shared sizes. */
-    imageNames: () => json((docker) => docker.listImages(), disk.imagesSchema, diskList),
-    volumes: () => json((docker) => docker.listVolumes(), disk.volumesSchema, diskList),
-    unusedVolumes: () =>
-      json((docker) => docker.listVolumes({ filters: { dangling: ['true'] } }), disk.volumesSchema, diskList),
-    /** Does not force, so the engine refuses to remove anything that is running or in use. */
-    removeFromDisk: (kind: 'containers' | 'images' | 'volumes', ref: string) =>
-      run((docker) => {
-        if (kind === 'containers') return docker.getContainer(encode(ref)).remove();
-        return kind === 'images'
-          ? docker.getImage(encode(ref)).remove()
-          : docker.getVolume(encode(ref)).remove();
-      }, diskWrite),
+    ...createDiskCalls(engineCall, { diskList, diskRead, diskWrite }),
   };
 }

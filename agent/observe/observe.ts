@@ -15,11 +15,12 @@ import {
 import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-schemas.ts';
+import type { ReadInfo } from './info-reader.ts';
 import { readKernel } from './kernel.ts';
 import type { ObserveOverlay } from './overlay.ts';
 
 /** Reads the host's state. An unresponsive engine is part of the report rather than an error. */
-export type ObserveHost = () => Promise<HostReport>;
+export type ObserveHost = (options?: { isRoutine?: boolean }) => Promise<HostReport>;
 
 /**
  * @param extraAddresses - addresses that no interface shows, for example behind NAT
@@ -28,6 +29,7 @@ export type ObserveHost = () => Promise<HostReport>;
  */
 export function createHostObserver({
   engine,
+  readInfo,
   agentVersion,
   allow,
   servers,
@@ -39,6 +41,7 @@ export function createHostObserver({
   bootId = readBootId(),
 }: {
   engine: Engine;
+  readInfo: ReadInfo;
   agentVersion: string;
   allow: readonly string[];
   servers: readonly string[];
@@ -70,7 +73,7 @@ export function createHostObserver({
     return lastVersion;
   };
 
-  return async () => {
+  return async ({ isRoutine = false } = {}) => {
     const host = {
       agentVersion,
       runtimeVersion: process.versions.node,
@@ -81,7 +84,7 @@ export function createHostObserver({
       addresses: [...listLocalAddresses(interfaces), ...extraAddresses],
     };
     try {
-      const info = await engine.info();
+      const info = await readInfo(isRoutine);
       const versions = await getApiVersions(info);
       engineName = info.Name;
       const overlay = observeOverlay(info.Swarm);

@@ -8,7 +8,6 @@ import type { Session } from '../link/connection-loop.ts';
 import type { Log } from '../log.ts';
 import { engineFailureFields, type ObserveHost } from './observe.ts';
 
-/** The poll interval. Each poll costs the engine 6 to 9 ms (GET /info). */
 const intervalMs = 1000;
 /** A fast clock does not make a poll cheaper, so this much real time stays between two polls. */
 const minRealIntervalMs = 250;
@@ -24,6 +23,8 @@ export function createReporter({ observe, clock, log }: { observe: ObserveHost; 
   let isBroken = false;
   let current: Promise<void> = Promise.resolve();
   let next: Promise<void> | undefined;
+  /** Whether only the timer has asked for the next poll. */
+  let isNextRoutine = true;
 
   const send = async (report: HostReport): Promise<void> => {
     const content = JSON.stringify(report);
@@ -35,12 +36,12 @@ export function createReporter({ observe, clock, log }: { observe: ObserveHost; 
     if (receiver === session) lastSent = content;
   };
 
-  const pollOnce = async (): Promise<void> => {
+  const pollOnce = async (isRoutine: boolean): Promise<void> => {
     if (session === undefined) return;
     const wasBroken = isBroken;
     isBroken = false;
     try {
-      const report = await observe();
+      const report = await observe({ isRoutine });
       await send(
         wasBroken && report.engine !== null
           ? { ...report, engine: null, ...streamEndedFields, swarm: null, kernel: null }
@@ -52,17 +53,21 @@ export function createReporter({ observe, clock, log }: { observe: ObserveHost; 
     }
   };
 
-  const poll = (): Promise<void> => {
+  const poll = ({ isRoutine = false } = {}): Promise<void> => {
+    isNextRoutine = isRoutine && (next === undefined || isNextRoutine);
     next ??= current.then(() => {
       next = undefined;
-      current = pollOnce();
+      current = pollOnce(isNextRoutine);
       return current;
     });
     return next;
   };
 
   let cancelSoon: (() => void) | undefined;
-  const cancel = clock.every(clock.workTimeoutMs(intervalMs, minRealIntervalMs), () => void poll());
+  const cancel = clock.every(
+    clock.workTimeoutMs(intervalMs, minRealIntervalMs),
+    () => void poll({ isRoutine: true }),
+  );
   return {
     /**
      * Polls and sends a report even if it is unchanged. Resolves when the server has received it or sending

@@ -117,9 +117,11 @@ export const engineFaults = {
 } as const satisfies Record<string, EngineFault>;
 export type EngineFaultName = keyof typeof engineFaults;
 
+const versionOrder = new Intl.Collator('en', { numeric: true });
+
 /** An unparseable version is treated as newer. */
 const isBefore = (version: string, other: string): boolean =>
-  /^\d/.test(version) && version.localeCompare(other, 'en', { numeric: true }) < 0;
+  /^\d/.test(version) && versionOrder.compare(version, other) < 0;
 
 export const hasEngineFault = (engineVersion: string, fault: EngineFaultName): boolean =>
   engineFaults[fault].affected.some(

@@ -120,9 +120,10 @@ export const createNodeUpdater = ({
      * @throws Failure as `readForChange`.
      */
     readRecentForChange: async (clusterId: string): Promise<Pick<FreshRead, 'nodes'>> => {
-      const { observedAt, readError, nodes } = getWritableCluster(deps, clusterId);
-      const isRecent = observedAt !== null && clock.now().getTime() - observedAt.getTime() < recentMs;
-      if (isRecent && readError === null) return { nodes: [...nodes.values()] };
+      const cluster = getWritableCluster(deps, clusterId);
+      const contactAt = read.getLastContact(cluster);
+      const isRecent = contactAt !== null && clock.now().getTime() - contactAt.getTime() < recentMs;
+      if (isRecent && cluster.readError === null) return { nodes: [...cluster.nodes.values()] };
       return unlessLeaderless(clusterId, read.fresh(clusterId));
     },
     /**

@@ -23,6 +23,8 @@ const lastAliveKey = 'lastAliveAt';
 const aliveIntervalMs = 30_000;
 const retentionIntervalMs = 3_600_000;
 const intervalMs = 1_000;
+/** While all nodes are healthy, only a change of a cluster or a host can matter, and it wakes the loop. */
+const settledIntervalMs = 10_000;
 /** A burst of changes causes at most four runs per second. */
 const minIntervalMs = 250;
 
@@ -76,12 +78,12 @@ export const openOutages = async ({
 
   let aliveDueMs = 0;
   let retentionDueMs = 0;
-  const run = async (): Promise<void> => {
+  const run = async (): Promise<number> => {
     gaps.updateAll();
     await leaves.update();
     await outages.updateAll();
     await store.flush();
-    await health.updateAll();
+    const areAllHealthy = await health.updateAll();
     const nowMs = clock.monotonicMs();
     if (nowMs >= aliveDueMs) {
       aliveDueMs = nowMs + aliveIntervalMs;
@@ -91,6 +93,8 @@ export const openOutages = async ({
       retentionDueMs = nowMs + retentionIntervalMs;
       await store.deleteExpired(clock.now(), loop.signal);
     }
+    const isSettled = areAllHealthy && !outages.hasSuspects() && !leaves.hasHeldLeaves();
+    return isSettled ? Math.min(settledIntervalMs, aliveDueMs - nowMs) : intervalMs;
   };
 
   return {
@@ -119,9 +123,12 @@ export const openOutages = async ({
       });
       hosts.onChange((host) => {
         absences.noteHostChange(host);
-        if (host.status === 'DISCONNECTED') loop.wake();
+        loop.wake();
       });
-      hosts.onRemove(absences.forgetHost);
+      hosts.onRemove((hostId) => {
+        absences.forgetHost(hostId);
+        loop.wake();
+      });
       // Once the server listens, nobody may see a history without the gap that its downtime left.
       await store.flush().catch(logError);
       loop.start(run);

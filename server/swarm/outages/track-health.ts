@@ -121,7 +121,9 @@ export const createHealthTracker = ({
     });
 
   return {
-    updateAll: async (): Promise<void> => {
+    /** @returns whether all nodes are healthy, with no other diagnosis pending. */
+    updateAll: async (): Promise<boolean> => {
+      let areAllHealthy = true;
       const previous = candidates;
       candidates = new Map();
       for (const cluster of clusters.list()) {
@@ -130,12 +132,14 @@ export const createHealthTracker = ({
         await mapInSlices(cluster.nodes.values(), (node) => {
           const health = findChange(cluster, node, previous, hasConnectedManager);
           if (health) changes.push([node.id, health]);
+          areAllHealthy &&= !health && node.health.state === 'HEALTHY';
         });
         for (let start = 0; start < changes.length && clusters.find(cluster.id); start += maxBatchSize) {
           await publish(cluster.id, changes.slice(start, start + maxBatchSize));
           await yieldToEventLoop();
         }
       }
+      return areAllHealthy && candidates.size === 0;
     },
   };
 };

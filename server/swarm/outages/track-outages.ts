@@ -243,6 +243,7 @@ export const createOutageTracker = async ({
 
   return {
     findOngoing: (nodeId: string): Outage | null => ongoing.get(nodeId) ?? null,
+    hasSuspects: (): boolean => suspects.size + ongoing.size > 0,
     /** Looks only at the state of each node, unless the node is a suspect. */
     updateAll: async (): Promise<void> => {
       const absentNodeIds = new Set([...absences.list().values()].map(({ nodeId }) => nodeId));

@@ -1,7 +1,9 @@
 // Compares two observations of a cluster, to find the differences that become events and those that a user
 // caused.
+import { isDeepStrictEqual } from 'node:util';
 import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
 import { getInitialHealth } from '../health/node-health.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
@@ -81,6 +83,31 @@ export const diffNode = (old: ObservedNode | undefined, after: ObservedNode): No
  * changed.
  */
 const unchangedObservations = new WeakMap<ObservedNode, NodeObservation>();
+
+/**
+ * Finds the nodes that have not changed at all, in slices. `compareNodes` then skips them, because it cannot yield: it
+ * runs inside a transaction.
+ */
+export const markUnchangedNodes = (before: Cluster['nodes'], observed: readonly NodeObservation[]) =>
+  mapInSlices(observed, (node) => {
+    const old = before.get(node.id);
+    if (old?.version !== node.version || unchangedObservations.get(old) === node) return;
+    if (isDeepStrictEqual(old, mergeObservation(old, node))) unchangedObservations.set(old, node);
+  });
+
+/** Whether a list of only the managers shows no change. Docker may select them by their desired or observed role. */
+export const hasSameManagers = ({ nodes, swarm }: Cluster, observation: Observation): boolean => {
+  const isManager = ({ role, observedRole }: ObservedNode): boolean =>
+    role === 'MANAGER' || observedRole === 'MANAGER';
+  const managers = new Map<string, ObservedNode>();
+  for (const node of nodes.values()) if (isManager(node)) managers.set(node.id, node);
+  return (
+    swarm?.id === observation.swarm.id &&
+    swarm.version === observation.swarm.version &&
+    compareSwarm(swarm, observation).length === 0 &&
+    compareNodes(managers, observation.nodes, () => false).differences.length === 0
+  );
+};
 
 /**
  * Compares the full node list of a cluster. A node that is missing from it has been removed.

@@ -16,6 +16,7 @@ import {
   compareSwarm,
   hasNewerVersion,
   isOrderedByVersion,
+  markUnchangedNodes,
 } from './compare.ts';
 import type { GapRecovery } from './gap-recovery.ts';
 import { createNodeAttributor } from './node-attribution.ts';
@@ -67,6 +68,7 @@ export const createClusterPublisher = ({
 
   const publishList: ClusterPublisher['list'] = async (read) => {
     const { clusterId, began, hostId } = read;
+    await markUnchangedNodes(clusters.find(clusterId)?.nodes ?? new Map(), read.observation.nodes);
     const cached = clusters.find(clusterId);
     if (!cached || cached.dissolvedAt) return;
     const observation = { ...read.observation, nodes: omitUnnamedNodes(read.observation, cached) };

@@ -80,6 +80,7 @@ export const createLeaveConfirmer = ({ db, hosts, clock }: Pick<ClusterDeps, 'db
         inactiveSinceMs.delete(hostId);
       }
     },
+    hasHeldLeaves: (): boolean => heldNodeIds.size > 0,
     /** Whether the engine stopped after it seemed to leave this node. */
     isProbablyShutdown: (host: Host, nodeId: string): boolean =>
       heldNodeIds.get(host.id) === nodeId && !isInactive(host),

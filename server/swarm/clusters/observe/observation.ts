@@ -7,6 +7,7 @@ import type { NodeEventBuffer } from '../../../../protocol/results/cluster.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import { redactFields } from '../../../../shared/redact.ts';
 import { optional } from '../../../operations/input.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
 import { countGenericResources } from './generic-resources.ts';
 
 const stringMapSchema = optional(z.record(z.string(), z.string()), {});
@@ -192,12 +193,12 @@ const byId = (a: NodeObservation, b: NodeObservation): number => (a.id < b.id ? 
  * @param before the previous list, whose `state` was sent to the agent.
  * @throws z.ZodError if the result does not match the Docker API.
  */
-export const parseObservation = (
+export const parseObservation = async (
   result: ResultOf<'ReadCluster'>,
   before: ListedCluster | null,
-): ListedCluster => {
+): Promise<ListedCluster> => {
   const { nodes, gone = [], since, state: agentState = null } = result;
-  const changed = nodes.map((node) => toNodeObservation(engineNodeSchema.parse(node)));
+  const changed = await mapInSlices(nodes, (node) => toNodeObservation(engineNodeSchema.parse(node)));
   const replacedIds = new Set([...gone, ...changed.map(({ id }) => id)]);
   // Unchanged nodes keep their object identity, so that they need not be compared again.
   const cached = since && before?.state === since ? before.nodes : [];

@@ -11,7 +11,7 @@ import { type ListedCluster, type Observation, parseObservation } from './observ
  */
 export type ListCluster = (
   hostId: string,
-  options?: { timeoutMs?: number; withNodeEvents?: boolean },
+  options?: { timeoutMs?: number; withNodeEvents?: boolean; managersOnly?: boolean },
 ) => Promise<Observation>;
 
 export const createListCluster = ({
@@ -23,15 +23,16 @@ export const createListCluster = ({
 }): ListCluster => {
   const last = new Map<string, ListedCluster>();
   agentConnections.onClose((hostId) => void last.delete(hostId));
-  return async (hostId, { timeoutMs, withNodeEvents } = {}) => {
-    const before = last.get(hostId) ?? null;
+  return async (hostId, { timeoutMs, withNodeEvents, managersOnly } = {}) => {
+    const before = managersOnly ? null : (last.get(hostId) ?? null);
     const body = {
       kind: 'ReadCluster',
       known: before?.state ?? null,
       ...(withNodeEvents && { withNodeEvents }),
+      ...(managersOnly && { managersOnly }),
     } as const;
-    const listed = parseObservation(await commands.read(hostId, body, timeoutMs), before);
-    last.set(hostId, listed);
+    const listed = await parseObservation(await commands.read(hostId, body, timeoutMs), before);
+    if (!managersOnly) last.set(hostId, listed);
     // The next read builds on the engine's own list, because a correction ends without a change of its node.
     return { ...listed, nodes: correctReachability(listed.nodes) };
   };

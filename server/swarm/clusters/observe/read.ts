@@ -1,9 +1,12 @@
 // Reads a cluster through a manager, bypassing the cache. Reads run one at a time, so they are published in
 // order.
+
+import { capabilities, listUnmetNeeds } from '../../../../protocol/capabilities.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { DatabaseError } from '../../../platform/database/database-error.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { createReadCoalescer } from '../../../platform/read-coalescer.ts';
+import { hasSameManagers } from '../changes/compare.ts';
 import type { ClusterPublisher } from '../changes/publish.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -26,6 +29,9 @@ export type ClusterReader = ReturnType<typeof createClusterReader>;
 /** `at` is when the response arrived. The read started before that, and after the write. */
 export type SingleNodeRead = { node: NodeObservation; at: Date };
 
+/** A manager that hangs delays the full read, which also tries the others, by at most this. */
+const managerCheckTimeoutMs = 500;
+
 type HostObservation = Observation & { hostId: string };
 
 export const createClusterReader = ({
@@ -44,6 +50,8 @@ export const createClusterReader = ({
   const coalescePublication = createReadCoalescer(1);
   /** The written nodes of each cluster that wait for the running publication to end. */
   const unpublished = new Map<string, Map<string, NodeObservation>>();
+  /** When the managers of each cluster were last found unchanged. */
+  const managersCheckedAt = new Map<string, Date>();
   let paused = false;
 
   const readThrough = async (cluster: Cluster, host: Host): Promise<HostObservation> => {
@@ -116,6 +124,29 @@ export const createClusterReader = ({
      * @throws Failure CLUSTER_UNREACHABLE, NO_LEADER, SWARM_LOCKED, ENGINE_…, DATABASE_UNAVAILABLE
      */
     fresh,
+    /**
+     * Reads only the swarm and its managers, through the host of the last read, and publishes nothing.
+     * @returns false if a full read is required, because they have changed or could not be read soon.
+     */
+    checkManagers: async (clusterId: string): Promise<boolean> => {
+      const began = clock.now();
+      const cluster = requireCluster(clusters, clusterId);
+      const [host] = managers.listConnected(cluster);
+      if (cluster.readError || cluster.unrecordedSince || !host || host.id !== cluster.watchedThrough)
+        return false;
+      if (listUnmetNeeds(host.report, [capabilities.managerReads]).length > 0) return false;
+      const options = { managersOnly: true, timeoutMs: managerCheckTimeoutMs };
+      const observation = await listCluster(host.id, options).catch(ignoreFailure);
+      const current = clusters.find(clusterId);
+      if (!observation || !current || !hasSameManagers(current, observation)) return false;
+      managersCheckedAt.set(clusterId, began);
+      return true;
+    },
+    /** Returns when the last full read or the last successful `checkManagers` began. */
+    getLastContact: ({ id, observedAt }: Cluster): Date | null => {
+      const checkedAt = managersCheckedAt.get(id);
+      return checkedAt && observedAt && checkedAt > observedAt ? checkedAt : observedAt;
+    },
     /** Reads through one specific host, for a cluster that was recovered there. */
     through: async (clusterId: string, host: Host): Promise<FreshRead> => {
       const cluster = requireCluster(clusters, clusterId);

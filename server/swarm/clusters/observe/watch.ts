@@ -3,6 +3,7 @@
 import type { Notice } from '../../../../protocol/messages.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { createLoop, type Loop } from '../../../platform/loop.ts';
+import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { LeaderlessGuard } from '../health/leaderless.ts';
 import type { RecordReadError } from '../health/read-errors.ts';
@@ -14,6 +15,12 @@ export type ClusterWatcher = ReturnType<typeof createClusterWatcher>;
 const debounceMs = 5;
 /** If the event's change is already published, a read follows after this delay to check for other changes. */
 const followUpDelayMs = 250;
+/**
+ * Each node adds 1.7 kB to a list, so the timer lists all nodes only once in this time per node. In between, it reads
+ * only the managers, for whose changes Docker has no events.
+ */
+const listIntervalMsPerNode = 10;
+const maxListIntervalMs = 10_000;
 
 /**
  * @param intervalMs the time between reads when there is no event. Docker emits no events for the leader,
@@ -38,7 +45,25 @@ export const createClusterWatcher = ({
   const loops = new Map<string, Loop>();
   const delayedWakes = new Map<string, () => void>();
 
-  const readCluster = async (clusterId: string): Promise<void> => {
+  /** The clusters with a hint of a change that no full read has followed yet. */
+  const hintedIds = new Set<string>();
+
+  const isListDue = ({ id, nodes, observedAt }: Cluster): boolean => {
+    const listIntervalMs = Math.min(maxListIntervalMs, nodes.size * listIntervalMsPerNode);
+    const ageMs = clock.now().getTime() - (observedAt?.getTime() ?? 0);
+    // The next run of the timer would be too late. The age is negative after the clock was set back.
+    return (
+      hintedIds.has(id) ||
+      ageMs < 0 ||
+      ageMs + intervalMs / 2 >= listIntervalMs ||
+      listIntervalMs <= intervalMs
+    );
+  };
+
+  const readCluster = async (cluster: Cluster): Promise<void> => {
+    const clusterId = cluster.id;
+    if (!isListDue(cluster) && (await read.checkManagers(clusterId))) return;
+    hintedIds.delete(clusterId);
     const began = clock.now();
     const pendingRead = read.fresh(clusterId);
     // This records the error long before the read itself fails and records it too.
@@ -60,7 +85,9 @@ export const createClusterWatcher = ({
     });
     loops.set(clusterId, loop);
     loop.start(() => {
-      if (clusters.find(clusterId)?.dissolvedAt === null) return readCluster(clusterId);
+      const cluster = clusters.find(clusterId);
+      if (cluster?.dissolvedAt === null) return readCluster(cluster);
+      hintedIds.delete(clusterId);
       loops.delete(clusterId);
       return void loop.stop();
     });
@@ -70,6 +97,7 @@ export const createClusterWatcher = ({
     if (!clusterId) return;
     delayedWakes.get(clusterId)?.();
     delayedWakes.delete(clusterId);
+    if (loops.has(clusterId)) hintedIds.add(clusterId);
     loops.get(clusterId)?.wake();
   };
   const wakeLater = (clusterId: string): void => {
