@@ -12,8 +12,10 @@ import type { FreshRead } from '../clusters/observe/read.ts';
 import { isSuperseded } from '../clusters/superseded.ts';
 import type { FindNodes } from './reference.ts';
 
+export const maxNodesPerMutation = 1_000;
+
 export const nodesInputSchema = z.object({
-  nodes: z.array(referenceSchema).min(1, 'must name at least one node').max(1_000),
+  nodes: z.array(referenceSchema).min(1, 'must name at least one node').max(maxNodesPerMutation),
   cluster: optional(referenceSchema),
 });
 export type NodesInput = z.infer<typeof nodesInputSchema>;

@@ -14,10 +14,12 @@ import { skipPendingTargets } from '../../../operations/skip-targets.ts';
 import { writesThroughChildren } from '../../../operations/writes.ts';
 import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { remedies } from '../../../platform/remedies.ts';
+import { limitHeapGrowth } from '../../../platform/v8-flags.ts';
 import { type StepValidationDeps, validateSteps } from '../../../swarm/child-operations/validate-steps.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { clusterNotFoundError } from '../../../swarm/clusters/reference.ts';
 import { describeDifferences } from './describe-differences.ts';
+import { executeLabelGroup } from './execute-label-group.ts';
 import {
   type ApplyFleetDeps,
   type ApplyPlan,
@@ -27,6 +29,7 @@ import {
   waitForConvergence,
 } from './execute-step.ts';
 import type { FleetStep } from './fleet-plan.ts';
+import { groupLabelSteps, withMergedLabelSteps } from './label-groups.ts';
 import { warnAboutSkippedHosts } from './skipped-hosts.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
 import type { FleetDeps } from './state.ts';
@@ -38,12 +41,27 @@ const inputSchema = z.object({ document: z.string(), stacks: stackFilesInputSche
  */
 export const fleetLockKey = (clusterName: string): string => `fleet:${clusterName}`;
 
+const listKeys = (steps: readonly FleetStep[]): string[] => steps.map(({ key }) => key);
+
 const isPendingOrSuccessful = (state: Target['state']): boolean =>
   state === 'PENDING' || state === 'RUNNING' || state === 'SUCCEEDED';
 
 /** The kinds of steps that do not depend on each other. A step's kind is the prefix of its key. */
 const parallelStepKinds: ReadonlySet<string> = new Set(['labels', 'network']);
 const maxParallelSteps = 16;
+/** Each step leaves copies of the whole operation behind as garbage. */
+const largePlanSteps = 100;
+
+const runInParallel = async <Item>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<void>,
+): Promise<void> => {
+  const queue = items.values();
+  const runWorker = async (): Promise<void> => {
+    for (const item of queue) await work(item);
+  };
+  await Promise.all(Array.from({ length: maxParallelSteps }, runWorker));
+};
 
 const executeSteps = async (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<void> => {
   const { targets } = run.operation;
@@ -60,18 +78,22 @@ const executeSteps = async (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<
     const kind = getStepKind(first);
     let end = first + 1;
     while (end < targets.length && parallelStepKinds.has(kind ?? '') && getStepKind(end) === kind) end += 1;
-    const queue = targets.slice(first, end).entries();
     const getPlan = createSharedPlanner(deps, run, plan);
-    const runWorker = async (): Promise<void> => {
-      for (const [index, target] of queue) {
-        // A step that was started before a restart is resumed, because its child operation already exists.
-        if (!shouldContinue() && target.state !== 'RUNNING') continue;
-        const key = plan.keys[first + index] ?? '';
-        await run.runTarget(target, (one) => executeStep(deps, run, getPlan, key, one));
+    if (kind === 'labels') {
+      const targetsByKey = new Map(targets.map((target, index) => [plan.keys[index], target]));
+      await runInParallel(plan.labelGroups ?? [], async (keys) => {
+        const members = new Map(keys.map((key) => [key, targetsByKey.get(key) as Target]));
+        await executeLabelGroup(run, { getPlan, shouldContinue }, members);
         reportProgress();
-      }
-    };
-    await Promise.all(Array.from({ length: maxParallelSteps }, runWorker));
+      });
+    }
+    await runInParallel([...targets.slice(first, end).entries()], async ([index, target]) => {
+      // A step that was started before a restart is resumed, because its child operation already exists.
+      if (target.state !== 'RUNNING' && !(target.state === 'PENDING' && shouldContinue())) return;
+      const key = plan.keys[first + index] ?? '';
+      await run.runTarget(target, (one) => executeStep(deps, run, getPlan, key, one));
+      reportProgress();
+    });
     first = end;
   }
   skipPendingTargets(run);
@@ -120,7 +142,13 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps & Pic
       const stackFiles = parseStackFiles(stacks);
       const { clusterId, steps } = await planFleet.plan(parsed, requester, stackFiles);
       assertNoSimilarCluster(deps, steps, requester);
-      const plan: ApplyPlan = { document, clusterId, keys: steps.map(({ key }) => key) };
+      if (steps.length > largePlanSteps) limitHeapGrowth();
+      const plan: ApplyPlan = {
+        document,
+        clusterId,
+        keys: listKeys(steps),
+        labelGroups: groupLabelSteps(steps).map(listKeys),
+      };
       return {
         clusterId,
         plan,
@@ -140,7 +168,11 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps & Pic
           describeDifferences(currentPlan.unchangeable),
           'change the document, or remove the object and apply the document again',
         );
-      const result = await validateSteps(deps, currentPlan, operation);
+      const result = await validateSteps(
+        deps,
+        { ...currentPlan, steps: withMergedLabelSteps(currentPlan.steps) },
+        operation,
+      );
       return {
         ...result,
         warnings: [...warnAboutSkippedHosts(currentPlan, deps.hosts.list()), ...result.warnings],

@@ -80,9 +80,14 @@ const listByName = (hosts: readonly Host[], ref: string): Host[] => {
   return active.length > 0 ? active : all;
 };
 
-const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host => {
-  const found = hosts.find(({ id }) => id === ref);
-  if (found) return found;
+/** Maps the ids and the trusted names to their hosts. An id wins over a name. */
+const mapHostsByExactRef = (hosts: readonly Host[]): Map<string | null, Host> =>
+  new Map([
+    ...hosts.filter(hasTrustedName).map((host) => [host.name, host] as const),
+    ...hosts.map((host) => [host.id, host] as const),
+  ]);
+
+const findHostBySimilarName = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host => {
   // A machine that chooses its name must not take the entry away from another host.
   const trusted = listByName(hosts.filter(hasTrustedName), ref ?? '');
   const similar = trusted.length > 0 ? trusted : listByName(hosts, ref ?? '');
@@ -107,9 +112,11 @@ const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): 
  */
 export const resolveDeclaredHosts = ({ nodes }: FleetDocument, hosts: readonly Host[]): HostSelection => {
   const namedEntries = new Map<string, NodeEntry>();
+  const namedHosts = new Map<NodeEntry, Host>();
   const skipped: DeclaredHost[] = [];
+  const hostsByRef = mapHostsByExactRef(hosts);
   for (const entry of nodes.filter(({ host }) => host !== null)) {
-    const host = findNamedHost(hosts, entry);
+    const host = hostsByRef.get(entry.host) ?? findHostBySimilarName(hosts, entry);
     if (!maySelect(entry, host)) {
       skipped.push({ host, entry });
       continue;
@@ -123,13 +130,15 @@ export const resolveDeclaredHosts = ({ nodes }: FleetDocument, hosts: readonly H
         'remove one of them',
       );
     namedEntries.set(id, entry);
+    namedHosts.set(entry, host);
   }
   const found = new Map<string, DeclaredHost>();
-  for (const entry of nodes)
+  for (const entry of nodes) {
+    const namedHost = namedHosts.get(entry);
+    if (namedHost) found.set(namedHost.id, { host: namedHost, entry });
+    if (entry.match === null) continue;
     for (const host of hosts) {
-      const namedEntry = namedEntries.get(host.id);
-      if (namedEntry === entry) found.set(host.id, { host, entry });
-      if (namedEntry || isRetiredAndOffline(host) || !matchesHost(entry, host)) continue;
+      if (namedEntries.has(host.id) || isRetiredAndOffline(host) || !matchesHost(entry, host)) continue;
       if (!maySelect(entry, host)) {
         skipped.push({ host, entry });
         continue;
@@ -137,5 +146,6 @@ export const resolveDeclaredHosts = ({ nodes }: FleetDocument, hosts: readonly H
       const earlier = found.get(host.id)?.entry;
       found.set(host.id, { host, entry: earlier ? mergeEntries(host, earlier, entry) : entry });
     }
+  }
   return { declared: [...found.values()], skipped };
 };

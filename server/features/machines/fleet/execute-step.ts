@@ -32,6 +32,8 @@ export type ApplyPlan = {
   clusterId: string | null;
   /** The keys of the steps, in the order of the targets. */
   keys: string[];
+  /** The keys of the steps that share a child operation. Plans up to 0.5.0 have none. */
+  labelGroups?: string[][];
 };
 
 export type StepDeps = Pick<ApplyFleetDeps, 'planFleet' | 'hosts' | 'clock'> & {
@@ -110,6 +112,11 @@ const planStep = async (
   return step;
 };
 
+export const markCancelled = (target: Target, failure: Failure): void => {
+  target.state = 'SKIPPED';
+  target.failure = { ...toFailureInfo(failure), code: 'CANCELLED' };
+};
+
 export const executeStep = async (
   deps: StepDeps,
   run: Run,
@@ -121,9 +128,7 @@ export const executeStep = async (
   const child = await run.child(key, () => planStep(deps, getPlan, key), options);
   if (!child) return run.skip(key, target.id, 'nothing to do');
   const failure = toChildFailure(child);
-  if (!failure) return;
-  target.state = 'SKIPPED';
-  target.failure = { ...toFailureInfo(failure), code: 'CANCELLED' };
+  if (failure) markCancelled(target, failure);
 };
 
 /**

@@ -25,25 +25,29 @@ export type ClusterState = {
 /** A cluster before and after one request. */
 export type Transition = { before: ClusterState; after: ClusterState; changedNodeIds: readonly string[] };
 
-export const applyRequest = (
+/** Returns `state` itself if there are no requests. */
+export const applyRequests = (
   hosts: Pick<Hosts, 'find'>,
   state: ClusterState,
-  { nodes = [], joins = [], services = [] }: RequestedState,
+  requests: readonly RequestedState[],
 ): ClusterState => {
+  if (requests.length === 0) return state;
   const [nextNodes, nextServices] = [new Map(state.nodes), new Map(state.services)];
-  for (const { id, role, observedRole, availability, labels } of nodes) {
-    const node = state.nodes.get(id);
-    if (node) nextNodes.set(id, { ...node, role, observedRole, availability, labels });
+  for (const { nodes = [], joins = [], services = [] } of requests) {
+    for (const { id, role, observedRole, availability, labels } of nodes) {
+      const node = nextNodes.get(id);
+      if (node) nextNodes.set(id, { ...node, role, observedRole, availability, labels });
+    }
+    for (const { hostId, ...settings } of joins) {
+      const host = hosts.find(hostId);
+      if (host) nextNodes.set(hostId, predictNode(host, settings));
+    }
+    for (const { id, spec, startsTasks } of services)
+      nextServices.set(id, {
+        spec: spec && toImpactService(id, spec),
+        startsTasks: startsTasks || (nextServices.get(id)?.startsTasks ?? false),
+      });
   }
-  for (const { hostId, ...settings } of joins) {
-    const host = hosts.find(hostId);
-    if (host) nextNodes.set(hostId, predictNode(host, settings));
-  }
-  for (const { id, spec, startsTasks } of services)
-    nextServices.set(id, {
-      spec: spec && toImpactService(id, spec),
-      startsTasks: startsTasks || (state.services.get(id)?.startsTasks ?? false),
-    });
   return { nodes: nextNodes, services: nextServices };
 };
 
@@ -53,7 +57,7 @@ export const toTransition = (
   requested: RequestedState,
 ): Transition => ({
   before,
-  after: applyRequest(hosts, before, requested),
+  after: applyRequests(hosts, before, [requested]),
   changedNodeIds: [
     ...(requested.nodes ?? []).map(({ id }) => id),
     ...(requested.joins ?? []).map(({ hostId }) => hostId),

@@ -9,7 +9,7 @@ import type { Cluster, ObservedNode } from '../../../clusters/cluster.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import { hasLeft } from '../../../membership/cleanup.ts';
 import type { ClusterState } from './cluster-states.ts';
-import { applyRequest, toTransition } from './cluster-states.ts';
+import { applyRequests, toTransition } from './cluster-states.ts';
 import type { ExposureDeps } from './exposed-data.ts';
 import { warnAboutExposedData } from './exposed-data.ts';
 import { listLineage, listServicesToStop, registerRequest } from './open-requests.ts';
@@ -45,7 +45,7 @@ export const createResultingStateRule = (deps: Deps): Rule => ({
 
     // Another operation may still fail, so the request has to be safe with and without it.
     const observed = toObservedState(deps, cluster);
-    const expected = others.reduce((state, other) => applyRequest(deps.hosts, state, other), observed);
+    const expected = applyRequests(deps.hosts, observed, others);
     const transitions = [...new Set([observed, expected])].map((state) =>
       toTransition(deps.hosts, state, requested),
     );
