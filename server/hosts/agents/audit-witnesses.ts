@@ -42,7 +42,15 @@ export type Witnesses = Awaited<ReturnType<typeof createWitnesses>>;
 
 /** An agent writes each head to disk, so under load it receives only one every two seconds. */
 const pushIntervalMs = 2_000;
+/**
+ * Each head costs the server a message and a reply per agent, so the other hosts of a large fleet wait longer than its
+ * managers: one minute with 1,000 agents.
+ */
+const pushIntervalMsPerAgent = 60;
 const idleMs = 60_000;
+
+/** `isPausing` is set while a head waits for the end of the agent's interval. */
+type Stream = { asks: string[]; wakeSignal: WakeSignal; isPausing: boolean };
 /**
  * The number of statements per comparison, and of heads per batched statement. A longer statement is compared
  * separately, so that it cannot make the others fail.
@@ -67,7 +75,7 @@ export const createWitnesses = async ({
   identity: ServerIdentity;
   generation: string;
 }) => {
-  const streams = new Map<string, { asks: string[]; wakeSignal: WakeSignal }>();
+  const streams = new Map<string, Stream>();
   const pendingRequests = new Map<string, (heads: readonly SignedHead[]) => void>();
   const newest = new Map<string, SignedHead>();
   const contradictions = new Map<string, Contradiction>();
@@ -79,8 +87,20 @@ export const createWitnesses = async ({
     contradictions.delete(hostId);
   });
 
+  const isManager = (hostId: string): boolean => hosts.find(hostId)?.report?.swarm?.controlAvailable === true;
+  const getPushIntervalMs = (hostId: string): number =>
+    isManager(hostId)
+      ? pushIntervalMs
+      : Math.max(pushIntervalMs, Math.min(idleMs, streams.size * pushIntervalMsPerAgent));
+
   // Sending a head to thousands of agents at once would block all other callers.
-  heads.onSigned(() => void mapInSlices([...streams.values()], ({ wakeSignal }) => wakeSignal.wake()));
+  heads.onSigned(
+    () =>
+      void mapInSlices([...streams], ([hostId, { wakeSignal, isPausing }]) => {
+        // A host may have become a manager during its pause.
+        if (!isPausing || isManager(hostId)) wakeSignal.wake();
+      }),
+  );
 
   const isOurs = createIsOurHead(identity);
 
@@ -153,22 +173,20 @@ export const createWitnesses = async ({
   };
 
   async function* notices(connection: AgentConnection): AsyncGenerator<HeadNotice> {
-    const stream = { asks: [], wakeSignal: createWakeSignal(clock) } as {
-      asks: string[];
-      wakeSignal: WakeSignal;
-    };
+    const stream: Stream = { asks: [], wakeSignal: createWakeSignal(clock), isPausing: false };
     streams.set(connection.hostId, stream);
     let lastPushedSeq = 0;
-    let pushAtMs = 0;
+    let pushedAtMs = Number.NEGATIVE_INFINITY;
     try {
       while (!connection.ended.aborted) {
         const head = heads.newest();
         const isNew = head !== null && head.seq > lastPushedSeq;
-        const remainingMs = pushAtMs - clock.monotonicMs();
+        const remainingMs = pushedAtMs + getPushIntervalMs(connection.hostId) - clock.monotonicMs();
+        stream.isPausing = isNew && remainingMs > 0;
         const ask = stream.asks.shift() ?? null;
         if (isNew && remainingMs <= 0) {
           lastPushedSeq = head.seq;
-          pushAtMs = clock.monotonicMs() + pushIntervalMs;
+          pushedAtMs = clock.monotonicMs();
           yield { head, ask };
         } else if (ask !== null) yield { head: null, ask };
         else await stream.wakeSignal.wait(isNew ? remainingMs : idleMs, connection.ended);
@@ -178,10 +196,7 @@ export const createWitnesses = async ({
     }
   }
 
-  const requestTestimony = (
-    hostId: string,
-    stream: { asks: string[]; wakeSignal: WakeSignal },
-  ): Promise<Testimony | null> => {
+  const requestTestimony = (hostId: string, stream: Stream): Promise<Testimony | null> => {
     const id = uuidv7();
     return new Promise<Testimony | null>((resolve) => {
       const timer = setTimeout(() => resolve(null), responseTimeoutMs);
