@@ -1,6 +1,6 @@
 // Starts the built server for a measure, with a cluster in its projection.
 import type { GraphQLRequester } from '../lab/client.ts';
-import { callEngine } from '../lab/engines/engine-http.ts';
+import { joinWithoutAgents } from '../test/support/join-without-agents.ts';
 import { type System, startSystem } from '../test/support/system.ts';
 import { until } from '../test/support/until.ts';
 import type { MeasureContext } from './measure.ts';
@@ -24,26 +24,6 @@ export const protectCluster = async ({ graphql }: System, cluster: string): Prom
     { input: { cluster, protection: 'FULL' } },
   );
   if (updateCluster.state !== 'SUCCEEDED') throw new Error(`protection: ${JSON.stringify(updateCluster)}`);
-};
-
-/** Joins machines directly through the Docker API, so that they need no agent. */
-export const joinWithoutAgents = async (
-  system: System,
-  count: number,
-  manager = system.machines.hosts[0],
-): Promise<void> => {
-  if (!manager) throw new Error('no host');
-  const swarm = JSON.parse((await callEngine(manager.socketPath, { path: '/swarm' })).text);
-  const body = {
-    ListenAddr: '0.0.0.0:2377',
-    RemoteAddrs: [`${manager.address}:2377`],
-    JoinToken: swarm.JoinTokens.Worker,
-  };
-  for (let joined = 0; joined < count; joined += 1) {
-    const { socketPath } = await system.machines.addHost();
-    const response = await callEngine(socketPath, { method: 'POST', path: '/swarm/join', body });
-    if (response.status !== 200) throw new Error(`join: ${response.status} ${response.text}`);
-  }
 };
 
 /**

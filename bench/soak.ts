@@ -1,12 +1,14 @@
 // Implements `npm run soak -- [--minutes 30] [--hosts 20] [--every 15]`: runs the built server under a mixed,
-// bounded load for a long time and checks that its heap does not grow.
+// bounded load for a long time, with full protection and probes, and checks that its heap does not grow.
 import { createWriteStream, mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { createLifetime } from '../lab/lifetime.ts';
-import { startSystem } from '../test/support/system.ts';
+import { startAgent } from '../lab/processes.ts';
+import type { Member, System } from '../test/support/system.ts';
 import { connectInspector, inspectorEnv } from './inspector.ts';
+import { startProtectedSwarm } from './protected-swarm.ts';
 import { createSoakLoad } from './soak/load.ts';
 import { type SoakSample, takeSoakSample } from './soak/sample.ts';
 import { estimateSlope } from './soak/slope.ts';
@@ -31,25 +33,25 @@ const log = (line: string): void => console.log(`soak: ${line}`);
 const outputDir = fileURLToPath(new URL('.data', import.meta.url));
 const lifetime = createLifetime();
 
+/** Only an agent in a process of its own can be inspected. It cannot probe, because it has no simulated network. */
+const joinInspectedHost = async (system: System): Promise<Member> => {
+  const env = { ...inspectorEnv, SKEP_AGENT_ALLOW: 'reads,membership,nodes,services,disk' };
+  const member = await system.enrol(await system.machines.addHost(), (options) =>
+    startAgent({ ...options, env }),
+  );
+  const { joinHosts } = await system.graphql(
+    'mutation($input: JoinHostsInput!) { joinHosts(input: $input) { state failure { message } } }',
+    { input: { cluster: 'test', hosts: [{ host: member.hostId }] } },
+  );
+  if (joinHosts.state !== 'SUCCEEDED') throw new Error(`join: ${JSON.stringify(joinHosts)}`);
+  return member;
+};
+
 const main = async (): Promise<void> => {
   mkdirSync(outputDir, { recursive: true });
-  const system = await lifetime.manage(
-    () =>
-      startSystem({
-        processes: 'all',
-        syncClocks: false,
-        engines: { kind: 'simulated', version: '28.5', speed: 10 },
-        hosts: Number(values.hosts),
-        env: { ...inspectorEnv, SKEP_LOG_LEVEL: 'info' },
-        // Inspect the second agent, because the first host is the manager and the load restarts the last
-        // ones.
-        agentEnv: ({ index }) => (index === 2 ? inspectorEnv : {}),
-      }),
-    (started) => started.stop(),
-  );
-  await system.formSwarm({ managers: 3 });
-  const agent = system.members[1]?.agent;
-  if (!agent) throw new Error('two hosts at least');
+  const hosts = Number(values.hosts) - 1;
+  const system = await startProtectedSwarm(lifetime, { hosts, managers: 3, services: 20, env: inspectorEnv });
+  const { agent } = await joinInspectedHost(system);
   const inspect = async (logPath: string) =>
     lifetime.manage(
       () => connectInspector(logPath),
@@ -106,9 +108,7 @@ const main = async (): Promise<void> => {
     `${outputPath}.json`,
     `${JSON.stringify({ minutes, mostGrowthKbPerMinute: maxGrowthKbPerMinute, isFlat, slopes, counts: load.counts(), errors: load.errors(), samples }, null, 2)}\n`,
   );
-  log(
-    `${isFlat ? 'flat' : 'NOT FLAT'}: at most ${maxGrowthKbPerMinute} kB a minute are borne; ${outputPath}.csv`,
-  );
+  log(`${isFlat ? 'flat' : 'NOT FLAT'}: the limit is ${maxGrowthKbPerMinute} kB a minute; ${outputPath}.csv`);
   for (const [message, count] of load.errors()) log(`unexpected, ${count} times: ${message}`);
   if (!isFlat) process.exitCode = 1;
 };

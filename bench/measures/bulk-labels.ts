@@ -1,12 +1,13 @@
 // Measures one mutation that labels 500 simulated nodes, compared with a loop of inspect and update by dockerode. The
 // loop has a swarm of its own, or the server would slow it down by recording its changes as external.
 import { callEngine } from '../../lab/engines/engine-http.ts';
+import { joinWithoutAgents } from '../../test/support/join-without-agents.ts';
 import type { System } from '../../test/support/system.ts';
 import { measureCpuMs } from '../cpu.ts';
 import type { Measure } from '../measure.ts';
 import { startPeer } from '../peer.ts';
 import { runAlternating } from '../rounds.ts';
-import { joinWithoutAgents, startBenchServer } from '../server.ts';
+import { startBenchServer } from '../server.ts';
 
 type EngineNode = { ID: string; Spec: { Labels: Record<string, string> } };
 

@@ -92,7 +92,11 @@ export const nodeChanges: Measure = {
       labelResponses.push(toMegabytes(label));
       promotionResponses.push(toMegabytes(promotion));
       const reason = 'the next round';
-      await perform('demoteNodes', 'DemoteNodesInput', { nodes: workers, override: ['NO_FAULT_TOLERANCE'], reason });
+      await perform('demoteNodes', 'DemoteNodesInput', {
+        nodes: workers,
+        override: ['NO_FAULT_TOLERANCE'],
+        reason,
+      });
     }
     return { nodeChangeTaskLists, labelResponses, promotionResponses };
   },

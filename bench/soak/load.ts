@@ -1,10 +1,16 @@
 // Generates the load of a soak test: the traffic of frontends, scripts, operators, agents and unauthenticated
 // clients, each at a bounded rate.
+import { setMaxListeners } from 'node:events';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import WebSocket from 'ws';
 import { postGraphQL } from '../../lab/client.ts';
+import { callEngine } from '../../lab/engines/engine-http.ts';
+import { at } from '../../test/support/at.ts';
+import { callDocker } from '../../test/support/docker.ts';
 import type { System } from '../../test/support/system.ts';
+import { until } from '../../test/support/until.ts';
+import { createPinnedService } from '../protected-swarm.ts';
 
 export type LoadCounts = {
   queries: number;
@@ -12,6 +18,10 @@ export type LoadCounts = {
   subscriptions: number;
   changes: number;
   reconnects: number;
+  /** The services that got an automatic pin, and were then removed. */
+  pins: number;
+  /** The datagrams of probes that the hosts have received. */
+  datagrams: number;
 };
 
 export type SoakLoad = {
@@ -31,9 +41,11 @@ const maxSockets = 30;
 
 export const createSoakLoad = (system: System): SoakLoad => {
   const { server, graphql } = system;
-  const counts: LoadCounts = { queries: 0, refusals: 0, subscriptions: 0, changes: 0, reconnects: 0 };
+  const counts = { queries: 0, refusals: 0, subscriptions: 0, changes: 0, reconnects: 0, pins: 0 };
   const errors = new Map<string, number>();
   const stopping = new AbortController();
+  // Each loop waits for this signal.
+  setMaxListeners(20, stopping.signal);
   const loops: Promise<void>[] = [];
   const sockets: WebSocket[] = [];
   const stalledSockets: Socket[] = [];
@@ -131,10 +143,22 @@ export const createSoakLoad = (system: System): SoakLoad => {
     stalledSockets.push(socket);
     if (stalledSockets.length > 5) stalledSockets.shift()?.destroy();
   };
+  const pinAndRemove = async (iteration: number): Promise<void> => {
+    const name = `data-${iteration}`;
+    await createPinnedService(system, name);
+    await callDocker(at(system.members, 0).host, 'DELETE', `/services/${name}`);
+    for (const { host } of system.members)
+      await until(async () => {
+        const { status } = await callEngine(host.socketPath, { method: 'DELETE', path: `/volumes/${name}` });
+        return status !== 409;
+      }, `the volume ${name} is removed`);
+    counts.pins += 1;
+  };
+  /** The last member is inspected, so it keeps running. */
   const reconnect = async (iteration: number): Promise<void> => {
-    const restartableMembers = system.members.slice(-Math.ceil(system.members.length / 3));
+    const restartableMembers = system.members.slice(-Math.ceil(system.members.length / 3), -1);
     const agent = restartableMembers[iteration % restartableMembers.length]?.agent;
-    if (iteration % 2 === 0) await agent?.kill9();
+    if (iteration % 2 === 0) await agent?.end();
     else await agent?.stop();
     await agent?.start();
     counts.reconnects += 1;
@@ -172,6 +196,7 @@ export const createSoakLoad = (system: System): SoakLoad => {
       repeatEvery(1_500, updateLabel);
       repeatEvery(10_000, drainAndActivate);
       repeatEvery(15_000, reconnect);
+      repeatEvery(30_000, pinAndRemove);
     },
     stop: async () => {
       stopping.abort();
@@ -179,7 +204,10 @@ export const createSoakLoad = (system: System): SoakLoad => {
       for (const socket of stalledSockets) socket.destroy();
       await Promise.all(loops);
     },
-    counts: () => ({ ...counts }),
+    counts: () => {
+      const received = system.machines.world?.simulateOverlay().state.received.values() ?? [];
+      return { ...counts, datagrams: [...received].reduce((sum, count) => sum + count, 0) };
+    },
     errors: () => [...errors],
   };
 };

@@ -49,6 +49,27 @@ describeContract('services', (lab) => {
     });
   });
 
+  test('lists the services that have all labels of a filter', async () => {
+    const { api } = lab.member(1);
+    const spec = {
+      ...service('tagged', gracefulCommand),
+      Labels: { team: 'a', tier: '' },
+      Mode: { Replicated: { Replicas: 0 } },
+    };
+    expect((await api.call('POST', '/services/create', spec)).status).toBe(201);
+    const count = async (...label: string[]): Promise<number> =>
+      JSON.parse(
+        (await api.call('GET', `/services?filters=${encodeURIComponent(JSON.stringify({ label }))}`)).text,
+      ).length;
+    expect([
+      await count('team'),
+      await count('team=a', 'tier'),
+      await count('team=b'),
+      await count('team', 'other'),
+    ]).toEqual([1, 1, 0, 0]);
+    expect((await api.call('DELETE', '/services/tagged')).status).toBe(200);
+  });
+
   test('spreads replicas also over a node that has more tasks of other services', async () => {
     const { api } = lab.member(1);
     const Placement = { Constraints: [`node.id==${await getNodeId(lab.member(2))}`] };
