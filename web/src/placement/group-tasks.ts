@@ -20,7 +20,7 @@ export type ServiceOnNode = {
   color: number;
 };
 
-export type NodeWorkload = { hostname: string | null; services: ServiceOnNode[] };
+type NodeWorkload = { hostname: string | null; services: ServiceOnNode[] };
 
 export type Placement = {
   byNode: ReadonlyMap<string, NodeWorkload>;
