@@ -10,6 +10,7 @@ import { createDemoAccount } from './account.ts';
 import { exitWithParentEnv } from './child-process.ts';
 import { claimDemo } from './claim.ts';
 import { createDemoCommands, writeCommandScripts } from './commands.ts';
+import { startVite } from './dev/vite.ts';
 import { type DemoOptions, parseDemoOptions, usage } from './options.ts';
 import { choosePort } from './port.ts';
 import { servePowerRequests } from './power.ts';
@@ -67,6 +68,7 @@ const printNextSteps = async ({
   cursor,
   dashboardUrl,
   powerSocket,
+  viteOrigin,
 }: {
   system: DemoSystem;
   dir: string;
@@ -74,6 +76,7 @@ const printNextSteps = async ({
   cursor: string;
   dashboardUrl: string;
   powerSocket: string;
+  viteOrigin: string | undefined;
 }): Promise<void> => {
   const { name, password } = await createDemoAccount(system.request);
   const { createSignInLink } = await system.request(
@@ -87,10 +90,10 @@ const printNextSteps = async ({
   );
   const lines = [
     cluster === null ? 'Ready.' : '\nReady.',
-    `GraphiQL: ${system.url}; curl examples: ${toDisplayPath(examplesPath)}`,
+    `GraphiQL: ${viteOrigin ? `${viteOrigin}/graphiql` : system.url}; curl examples: ${toDisplayPath(examplesPath)}`,
     `Example dashboard: ${dashboardUrl} (name: ${name}, password: ${password})`,
     'Console (the link works once, for five minutes):',
-    `  ${createSignInLink.link}`,
+    `  ${createSignInLink.link.replace(system.console, viteOrigin ?? system.console)}`,
     'For commands, run this in another terminal:',
     `  ${writeCommandScripts({ url: system.url, dir, cluster, powerSocket })}`,
     'Then try:',
@@ -112,14 +115,22 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
     async () => rmSync(demoJsonPath, { force: true }),
     () => rmSync(demoJsonPath, { force: true }),
   );
-  const port = await choosePort(options.port, claim.removedLeftovers ? 3_000 : 0, print);
+  const port = await choosePort('server', options.port ?? 4_000, claim.removedLeftovers ? 3_000 : 0, print);
   const dashboardPort = await reservePort();
   const dashboardUrl = `http://localhost:${dashboardPort}/`;
+  const reloader = options.watch
+    ? await lifetime.manage(
+        // The import is lazy, because only this mode needs the bundler.
+        async () => (await import('./dev/server-reloader.ts')).startServerReloader(print),
+        ({ stop }) => stop(),
+      )
+    : null;
   const system = await startDemoSystem({
     dir,
     // The last host is the spare one.
     count: options.idle ? options.hosts : options.hosts + 1,
     port,
+    serverEntry: reloader?.entry,
     dashboardUrl,
     lifetime,
     registerFolder: claim.registerFolder,
@@ -129,6 +140,13 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
     () => startDashboard({ serverUrl: system.console, port: dashboardPort, env: exitWithParentEnv }),
     ({ stop }) => stop(),
   );
+  const vite = options.watch
+    ? await lifetime.manage(
+        async () =>
+          startVite(system.console, await choosePort('console', 5_173, 0, print), join(dir, 'vite.log')),
+        ({ stop }) => stop(),
+      )
+    : null;
   const powerSocket = join(system.socketFolder, 'power.sock');
   await lifetime.manage(
     () => servePowerRequests(powerSocket, system.hosts),
@@ -138,7 +156,16 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
   print(`running until Ctrl-C; admin key: ${toDisplayPath(demoJsonPath)}; logs: ${toDisplayPath(dir)}\n`);
   const { eventCursor } = await system.request('{ eventCursor }');
   const cluster = options.idle ? null : await runScenario(system, print);
-  await printNextSteps({ system, dir, cluster, cursor: eventCursor, dashboardUrl, powerSocket });
+  await printNextSteps({
+    system,
+    dir,
+    cluster,
+    cursor: eventCursor,
+    dashboardUrl,
+    powerSocket,
+    viteOrigin: vite?.origin,
+  });
+  reloader?.attach(system.server);
 };
 
 const main = async (): Promise<void> => {

@@ -7,6 +7,7 @@ export const usage = `npm run demo -- [options]: create and manage a demo swarm 
   --idle        start the hosts, but do not create a swarm
   --port PORT   server port; default 4000, or a free port if 4000 is in use
   --keep        keep the data of the previous demo (data/demo); by default each demo starts empty
+  --watch       restart the server and reload the console when their sources change
   --help        show this help
 
 SKEP_ENGINES=simulated uses simulated engines even if real ones can run.
@@ -14,7 +15,14 @@ SKEP_DEBIAN_MIRROR=URL downloads the engine from that Debian mirror.
 SKEP_DEMO_DATA=FOLDER stores the data and demo.json in FOLDER instead of data/.`;
 
 /** A null `port` means 4000, or a free port if that is in use. */
-export type DemoOptions = { hosts: number; idle: boolean; port: number | null; keep: boolean; help: boolean };
+export type DemoOptions = {
+  hosts: number;
+  idle: boolean;
+  port: number | null;
+  keep: boolean;
+  watch: boolean;
+  help: boolean;
+};
 
 const parseInteger = (name: string, text: string, min: number, max: number): number => {
   const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
@@ -31,6 +39,7 @@ export const parseDemoOptions = (args: readonly string[]): DemoOptions => {
       idle: { type: 'boolean', default: false },
       port: { type: 'string' },
       keep: { type: 'boolean', default: false },
+      watch: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -39,6 +48,7 @@ export const parseDemoOptions = (args: readonly string[]): DemoOptions => {
     idle: values.idle,
     port: values.port === undefined ? null : parseInteger('port', values.port, 1, 65_535),
     keep: values.keep,
+    watch: values.watch,
     help: values.help,
   };
 };

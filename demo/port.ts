@@ -1,4 +1,4 @@
-// Chooses the port of the demo's server.
+// Chooses the port of a server of the demo.
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { reservePort } from '../lab/processes.ts';
@@ -10,16 +10,16 @@ const isFree = (port: number): Promise<boolean> =>
   });
 
 /**
- * Returns the requested port, or 4000 by default. If that port is in use, prints a notice and returns a free
- * one.
+ * Returns the port. If it is in use, prints a notice and returns a free one.
+ * @param name the name of the server, for the notice.
  * @param timeoutMs how long to wait for the server of a killed demo to release the port.
  */
 export const choosePort = async (
-  requestedPort: number | null,
+  name: string,
+  port: number,
   timeoutMs: number,
   print: (line: string) => void,
 ): Promise<number> => {
-  const port = requestedPort ?? 4_000;
   const deadline = performance.now() + timeoutMs;
   for (;;) {
     if (await isFree(port)) return port;
@@ -27,6 +27,6 @@ export const choosePort = async (
     await delay(100);
   }
   const fallbackPort = await reservePort();
-  print(`server: port ${port} is in use; using ${fallbackPort}`);
+  print(`${name}: port ${port} is in use; using ${fallbackPort}`);
   return fallbackPort;
 };

@@ -6,7 +6,7 @@ import { createRequester, type GraphQLRequester } from '../lab/client.ts';
 import type { LabHost } from '../lab/host.ts';
 import type { Lifetime } from '../lab/lifetime.ts';
 import type { Machines } from '../lab/machines.ts';
-import { startServer } from '../lab/processes.ts';
+import { type ServerProcess, startServer } from '../lab/processes.ts';
 import { createProcessAgentStarter, createSimulatedAgentStarter, type DemoAgent } from './agents.ts';
 import { exitWithParentEnv, stopProcess } from './child-process.ts';
 import { startDemoMachines } from './machines.ts';
@@ -20,6 +20,7 @@ export type DemoSystem = {
   /** The URL of the console. */
   console: string;
   adminKey: string;
+  server: ServerProcess;
   engines: Machines['kind'];
   world: Machines['world'];
   hosts: readonly DemoHost[];
@@ -69,6 +70,7 @@ const waitForReport = async (
 /**
  * Starts all components. Each one stops when the lifetime ends.
  * @param dir the folder for data and logs.
+ * @param serverEntry the server's bundle. Defaults to the build of this checkout.
  * @param dashboardUrl the URL to which the server may redirect after a sign-in.
  * @param registerFolder called with the folder that was created outside the checkout.
  */
@@ -76,6 +78,7 @@ export const startDemoSystem = async ({
   dir,
   count,
   port,
+  serverEntry,
   dashboardUrl,
   lifetime,
   registerFolder,
@@ -84,6 +87,7 @@ export const startDemoSystem = async ({
   dir: string;
   count: number;
   port: number;
+  serverEntry?: string;
   dashboardUrl: string;
   lifetime: Lifetime;
   registerFolder: (folder: string) => void;
@@ -101,6 +105,7 @@ export const startDemoSystem = async ({
       startServer({
         dir,
         port,
+        entry: serverEntry,
         env: { ...exitWithParentEnv, SKEP_SOCKET: socket, SKEP_REDIRECT_URLS: dashboardUrl },
       }),
     stopProcess,
@@ -141,6 +146,7 @@ export const startDemoSystem = async ({
     url: server.url,
     console: origin,
     adminKey,
+    server,
     engines: machines.kind,
     world: machines.world,
     hosts,

@@ -93,11 +93,17 @@ const assertOneByteSource = (source) => {
  * @param {string} entry
  * @param {string} outfile must be in dist/, because the bundle loads files from its own folder
  * @param {readonly string[]} external packages to leave out of the bundle
+ * @param {typeof build} bundle replaces esbuild's `build` for the server itself
  * @returns {Promise<OutputFile[]>}
  */
-export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/server.cjs', external = []) => {
+export const buildServer = async (
+  entry = 'server/main.ts',
+  outfile = 'dist/server.cjs',
+  external = [],
+  bundle = build,
+) => {
   const parserWorker = await buildParserWorker();
-  const { outputFiles, metafile } = await build({
+  const { outputFiles, metafile } = await bundle({
     ...bundleOptions,
     entryPoints: [entry],
     outfile,

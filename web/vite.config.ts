@@ -11,12 +11,12 @@ const omitGraphiqlFonts: Plugin = {
   },
 };
 
-/**
- * Builds the console. `npx vite web` serves it with hot reloading and proxies requests to a server on port
- * 4000.
- */
+const target = process.env.SKEP_DEV_SERVER ?? 'http://127.0.0.1:4000';
+
+/** Builds the console. `npm run dev` serves it with hot reload, and forwards API requests to its server. */
 export default defineConfig({
   root: import.meta.dirname,
+  cacheDir: '../.lab/vite',
   plugins: [react(), omitGraphiqlFonts],
   build: {
     outDir: '../dist/web',
@@ -28,9 +28,10 @@ export default defineConfig({
   },
   server: {
     proxy: {
-      '/graphql': { target: 'http://127.0.0.1:4000', ws: true },
-      '/exec': { target: 'http://127.0.0.1:4000', ws: true },
-      '/session': { target: 'http://127.0.0.1:4000' },
+      '/graphql': { target, ws: true },
+      '/exec': { target, ws: true },
+      '/session': { target },
+      '/readyz': { target },
     },
   },
 });
