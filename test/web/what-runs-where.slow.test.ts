@@ -1,7 +1,6 @@
 // The cards that show what runs where, on the Nodes page, for a team, and during a maintenance.
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { joinWithoutAgents } from '../../bench/server.ts';
 import { at } from '../support/at.ts';
 import {
   browserSkipReason,
@@ -13,6 +12,7 @@ import {
 } from '../support/browser.ts';
 import { chooseAction, confirmAction, getConsent } from '../support/console-actions.ts';
 import { type DataConsole, startDataConsole } from '../support/data-console.ts';
+import { joinWithoutAgents } from '../support/join-without-agents.ts';
 import { countVisibleWords, maxWords } from '../support/node-dialog-checks.ts';
 import { until } from '../support/until.ts';
 
