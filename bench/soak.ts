@@ -95,10 +95,12 @@ const main = async (): Promise<void> => {
   csv.end();
 
   const steadySamples = samples.filter(({ minute }) => minute >= minutes / 3);
-  const slopes = (['heapUsedKb', 'rssKb', 'agentHeapUsedKb', 'handles', 'fds'] as const).map((field) => ({
-    field,
-    ...estimateSlope(steadySamples.map((sample) => ({ x: sample.minute, y: sample[field] }))),
-  }));
+  const slopes = (['heapUsedKb', 'codeKb', 'rssKb', 'agentHeapUsedKb', 'handles', 'fds'] as const).map(
+    (field) => ({
+      field,
+      ...estimateSlope(steadySamples.map((sample) => ({ x: sample.minute, y: sample[field] }))),
+    }),
+  );
   const heap = slopes.find(({ field }) => field === 'heapUsedKb');
   const agentHeap = slopes.find(({ field }) => field === 'agentHeapUsedKb');
   const isFlat = [heap, agentHeap].every((growth) => growth && growth.most < maxGrowthKbPerMinute);

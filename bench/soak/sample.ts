@@ -1,13 +1,17 @@
 // Samples the server and an agent during a soak test: heap sizes after a forced garbage collection, handles
 // and files.
 import { readdirSync, statSync } from 'node:fs';
+import type { HeapSpaceInfo } from 'node:v8';
 import { readMemoryUsage } from '../cpu.ts';
 import type { Inspector } from '../inspector.ts';
 import type { LoadCounts } from './load.ts';
 
 export type SoakSample = {
   minute: number;
+  /** Without `codeKb`. */
   heapUsedKb: number;
+  /** The machine code in the server's heap. V8 keeps compiling functions as they get hot, up to the size of the program. */
+  codeKb: number;
   externalKb: number;
   rssKb: number;
   /** The resources that keep the server's event loop alive, such as sockets and timers. */
@@ -21,6 +25,7 @@ export type SoakSample = {
 const toKb = (bytes: number): number => Math.round(bytes / 1_024);
 const getFileSize = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 const memoryExpression = 'process.memoryUsage()';
+const spacesExpression = "process.getBuiltinModule('v8').getHeapSpaceStatistics()";
 
 export const takeSoakSample = async ({
   minute,
@@ -41,9 +46,13 @@ export const takeSoakSample = async ({
 }): Promise<SoakSample> => {
   await Promise.all([server.collectGarbage(), agent.collectGarbage()]);
   const { heapUsed, external } = await server.evaluate<NodeJS.MemoryUsage>(memoryExpression);
+  const codeBytes = (await server.evaluate<HeapSpaceInfo[]>(spacesExpression))
+    .filter(({ space_name }) => space_name.startsWith('code_'))
+    .reduce((sum, { space_used_size }) => sum + space_used_size, 0);
   return {
     minute: Number(minute.toFixed(3)),
-    heapUsedKb: toKb(heapUsed),
+    heapUsedKb: toKb(heapUsed - codeBytes),
+    codeKb: toKb(codeBytes),
     externalKb: toKb(external),
     rssKb: readMemoryUsage(pid).rssKb,
     handles: await server.evaluate<number>('process.getActiveResourcesInfo().length'),

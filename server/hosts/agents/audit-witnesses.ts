@@ -10,7 +10,7 @@ import type { HeadSigner } from '../../audit/heads.ts';
 import type { Testimony } from '../../audit/verify.ts';
 import { createBatcher } from '../../platform/batcher.ts';
 import { uuidv7 } from '../../platform/ids.ts';
-import { mapInSlices } from '../../platform/time-slices.ts';
+import { createSlicer, mapInSlices } from '../../platform/time-slices.ts';
 import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts';
 import type { Hosts } from '../registry.ts';
 import type { AgentConnection } from './agent-connections.ts';
@@ -228,9 +228,17 @@ export const createWitnesses = async ({
       const testimonies = await Promise.all(
         [...streams].map(([hostId, stream]) => requestTestimony(hostId, stream)),
       );
-      return testimonies
-        .filter((testimony) => testimony !== null)
-        .map(({ host, heads: held }) => ({ host, heads: held.filter(isOurs) }));
+      const checked: Testimony[] = [];
+      const pause = createSlicer();
+      for (const { host, heads: held } of testimonies.filter((testimony) => testimony !== null)) {
+        const ours: SignedHead[] = [];
+        for (const head of held) {
+          if (isOurs(head)) ours.push(head);
+          await pause();
+        }
+        checked.push({ host, heads: ours });
+      }
+      return checked;
     },
   };
 };
