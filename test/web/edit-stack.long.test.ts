@@ -4,7 +4,12 @@ import type { Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
-import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import {
+  chooseAction,
+  chooseProblemStep,
+  confirmAction,
+  waitForOutcome,
+} from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { callDocker } from '../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../support/engine-api.ts';
@@ -304,7 +309,10 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
 
     await deployCommand(crash);
     await goto('/');
-    await page.getByRole('button', { name: 'Roll back the stack' }).click();
+    await chooseProblemStep(
+      page.locator('[data-problem]').filter({ has: page.getByRole('link', { name: 'Show logs' }) }),
+      'Roll back the stack',
+    );
     await dialog.locator('.impact-summary').waitFor();
     expect(await dialog.innerText()).not.toMatch(/No running task is affected|Restarts \d|Unchanged/);
     await confirmAction(dialog, 'Roll back', '');
