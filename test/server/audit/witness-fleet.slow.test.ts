@@ -30,7 +30,7 @@ it('sends a manager every head, and the other hosts the newest one later', async
   const readManagerSeq = async (): Promise<number> =>
     (await system.graphql(`{ host(id: "${hostId}") { auditWitness { newest { seq } } } }`)).host.auditWitness
       .newest?.seq ?? 0;
-  const firstSeq = await until(() => readLastSeq() > 0 && readLastSeq(), 'the last host has a head');
+  const firstSeq = await until(() => readLastSeq() || null, 'the last host has a head');
 
   const perform = createPerform(system.server.url, system.server.adminKey);
   let seq = firstSeq;
@@ -38,7 +38,7 @@ it('sends a manager every head, and the other hosts the newest one later', async
     await perform('renameHost', { id: hostId, name });
     const before = seq;
     seq = await until(
-      async () => (await readManagerSeq()) > before && readManagerSeq(),
+      async () => ((await readManagerSeq()) > before ? readManagerSeq() : null),
       'the manager has a newer head',
     );
   }

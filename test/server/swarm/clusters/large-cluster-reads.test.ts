@@ -43,7 +43,7 @@ describe('the watcher of a large cluster', () => {
         .slice(-20);
     const sizes = await until(() => {
       const fullCount = listSizes().filter((bytes) => bytes > nodeCount * 500).length;
-      return fullCount > 0 && fullCount < 7 && listSizes();
+      return fullCount > 0 && fullCount < 7 ? listSizes() : null;
     }, 'most lists have only the manager');
     expect(Math.min(...sizes)).toBeLessThan(Math.max(...sizes) / 50);
   });
