@@ -24,13 +24,15 @@ export type ProgressReporter = {
 const hasNamedSteps = ({ action, dryRun, state }: OperationFieldsFragment): boolean =>
   action === 'rebuildCluster' && !dryRun && state !== 'REFUSED';
 
+type WaitReason = { stepIndex: number; text: string };
+
 /**
- * Describes what the operation is waiting for, such as tasks that are not running or a host under
+ * Lists what the operation is waiting for, such as tasks that are not running or a host under
  * maintenance.
  */
-const formatWaitReason = ({ steps, targets }: OperationFieldsFragment): string => {
+const listWaitReasons = ({ steps, targets }: OperationFieldsFragment): WaitReason[] => {
   const isAnyTargetRunning = targets.some(({ state }) => state === 'RUNNING');
-  const reasons = steps.flatMap(({ name, state, detail, waitReason }) => {
+  const describeWait = ({ name, state, detail, waitReason }: (typeof steps)[number]): string | [] => {
     if (state !== 'RUNNING' || detail === null) return [];
     if (name === 'converge')
       return (waitReason === undefined ? parseOlderServerWaitReason(detail) : waitReason) ?? [];
@@ -38,9 +40,15 @@ const formatWaitReason = ({ steps, targets }: OperationFieldsFragment): string =
     // While a node is in maintenance, it is the reason why the next one waits.
     if (name === 'await turn') return isAnyTargetRunning ? [] : translateLegacyText(detail);
     return name === 'go-ahead' || name === 'back' ? translateLegacyText(detail) : (waitReason ?? []);
-  });
-  return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
+  };
+  return steps.flatMap((step, stepIndex) => [describeWait(step)].flat().map((text) => ({ stepIndex, text })));
 };
+
+const formatWaitReasons = (texts: readonly string[]): string =>
+  texts.length > 0 ? `: ${texts.join('; ')}` : '';
+
+/** A wait that needs the user names the command that ends it. The API has no field that marks such a wait. */
+const isInstruction = ({ text }: WaitReason): boolean => /\s(skep|docker) [a-z]/.test(text);
 
 /** How long an operation may stay queued before the CLI prints the reason. */
 const queuedNoticeDelayMs = 3_000;
@@ -59,7 +67,10 @@ export const createProgressReporter = (
   ): Promise<void> => {
     const { state: operationState } = operation;
     const action = formatAction(operation.action);
-    const state = `${operationState}${formatWaitReason(operation)}`;
+    const reasons = listWaitReasons(operation).map((reason) =>
+      isInstruction(reason) ? 'see above' : reason.text,
+    );
+    const state = `${operationState}${formatWaitReasons([...new Set(reasons)])}`;
     if (!bar) {
       const { default: cliProgress } = await import('cli-progress');
       if (hasEnded || bar) return;
@@ -79,6 +90,17 @@ export const createProgressReporter = (
     bar?.stop();
     bar = null;
     session.err(text);
+  };
+  const printedInstructions = new Set<string>();
+  /** The bar is cut at the terminal's width, so an instruction gets a line of its own, once per wait. */
+  const printInstructions = (operation: OperationFieldsFragment): void => {
+    const texts = new Set<string>();
+    for (const { stepIndex, text } of listWaitReasons(operation).filter(isInstruction)) {
+      const key = `${stepIndex} ${text}`;
+      if (!printedInstructions.has(key)) texts.add(text);
+      printedInstructions.add(key);
+    }
+    for (const text of texts) printAboveBar(toSingleLine(text));
   };
   const printedSteps = new Set<number>();
   const printStartedSteps = ({ targets }: OperationFieldsFragment): void => {
@@ -117,17 +139,18 @@ export const createProgressReporter = (
       else
         queuedTimer ??= setTimeout(async () => {
           const reason = await explainQueued(session, operation);
-          if (!hasEnded) session.err(`${action}: waits: ${reason}`);
+          if (!hasEnded) printAboveBar(`${action}: waits: ${reason}`);
         }, queuedNoticeDelayMs);
       if (hasNamedSteps(operation)) printStartedSteps(operation);
       printReturnedNodes(operation);
+      if (session.isTerminal && !isFinal(state)) printInstructions(operation);
       // The command prints the result. Its event races with the response, so a line for it would appear only sometimes.
       if (!progress || isFinal(state)) return;
       if (session.isTerminal) {
         void draw(operation, progress);
         return;
       }
-      const reason = formatWaitReason(operation);
+      const reason = formatWaitReasons(listWaitReasons(operation).map(({ text }) => text));
       const count = `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}`;
       const text =
         hasNamedSteps(operation) || progress.total === 0

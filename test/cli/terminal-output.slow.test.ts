@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type CliRunner, createAdminCli, skepFile } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
-import { spawnInTerminal } from '../support/terminal.ts';
+import { runInTerminal, spawnInTerminal } from '../support/terminal.ts';
 import { until } from '../support/until.ts';
 
 /** A slow change draws a bar, from saving the cursor until it erases its line. */
@@ -79,6 +79,18 @@ describe('the output of skep, on SIMULATED engines', () => {
       code: 2,
       err: expect.stringContaining('NODE KEY=VALUE'),
     });
+  });
+
+  it.each([100, 40])('prints the whole instruction for a go-ahead once, in %i columns', async (columns) => {
+    const instruction = `${spare} is drained; when its maintenance is done, run: skep maintenance proceed ${spare}\r\n`;
+    const terminal = runInTerminal(skep, `maintenance roll ${spare} --yes`, [columns, 24]);
+    await until(() => terminal.output().includes(instruction), 'the instruction is printed', 30_000);
+    await run(`maintenance proceed ${spare}`);
+    expect(await terminal.exitCode).toBe(0);
+    const [before = '', ...rest] = terminal.output().split(instruction);
+    expect(rest).toHaveLength(1);
+    // The bar turns line wrapping off while it is drawn.
+    expect(before.lastIndexOf('\x1b[?7h')).toBeGreaterThanOrEqual(before.lastIndexOf('\x1b[?7l'));
   });
 
   it('keeps the id of a new object, and a secret', async () => {
