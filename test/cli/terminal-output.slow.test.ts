@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type CliRunner, createAdminCli, skepFile } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { runInTerminal, spawnInTerminal } from '../support/terminal.ts';
@@ -205,5 +205,30 @@ describe('the output of skep, on SIMULATED engines', () => {
     expect(await run('complete -- node act')).toMatch(/^activate\t/);
     for (const name of ['drain', 'activate', 'label'])
       expect(await run(`complete -- node ${name} calm`)).toContain(`${spare}\t`);
+  });
+});
+
+describe('the swarm commands on a terminal, on SIMULATED engines', () => {
+  it('name the host in a summary, in place of the sentences of Docker', async () => {
+    const system = await startSystem({
+      engines: { kind: 'simulated', version: '28.5', speed: 10 },
+      prefix: 'new',
+    });
+    onTestFinished(() => system.stop());
+    const { env } = createAdminCli(system);
+    const type = async (line: string): Promise<string> => {
+      const terminal = runInTerminal({ env: { ...env, NO_COLOR: '1' } }, line);
+      expect(await terminal.exitCode, terminal.output()).toBe(0);
+      return terminal.output().replace(progressBar, '').replaceAll('\r\n', '\n');
+    };
+    expect(await type('swarm init --host new1')).toMatch(/^Created a swarm on new1.*\.\n\nTo add a worker/m);
+    expect(await type('swarm join --host new2')).toMatch(/^Joined new2 to the swarm as a worker\.\n$/m);
+    expect(await type('swarm join --host new2')).toMatch(/new2.*changed nothing\.\n$/);
+    await type('swarm join --host new3');
+    expect(await type('node promote new2 new3')).toMatch(/^Promoted new2 and new3 to manager\.\n$/m);
+    expect(await type('node demote new2 new3 --override no-fault-tolerance --reason test')).toMatch(
+      /^Demoted new2 and new3 to worker.*\.\n$/m,
+    );
+    expect(await type('swarm leave --host new2')).toMatch(/^Made new2 leave the swarm\.\n$/m);
   });
 });
