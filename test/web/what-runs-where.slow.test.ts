@@ -157,7 +157,11 @@ describe.skipIf(browserSkipReason)(`what runs where (SIMULATED engines)${browser
   it('shows a node fail, and does not offer a maintenance as its main button', async () => {
     await lab.goto('/nodes?view=cards');
     await getCard(lab.home.hostname).getByText('Ready').waitFor();
+    const legend = page.getByText('Node down or no task');
+    await getChip(getCard(lab.home.hostname), 'shop_db: 1 running, local data, pinned').waitFor();
+    await legend.waitFor({ state: 'detached' });
     await lab.home.powerOff();
+    await legend.waitFor();
     await getCard(lab.home.hostname).getByText(/^Down/).waitFor();
     await getChip(getCard(lab.home.hostname), 'shop_db: 1 unknown, local data, pinned').waitFor();
     await getChip(page.getByRole('toolbar', { name: 'Waiting for a node' }), 'shop_db: 1 waiting').waitFor();

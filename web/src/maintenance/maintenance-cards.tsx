@@ -25,8 +25,9 @@ export const MaintenanceCards = ({
 }) => {
   const request = useRequest();
   const disabledReason = usePermission(wholeCluster(clusterId))('maintenance:run');
-  const placement = usePlacement(clusterId);
-  const machines = new Map(useMachines(clusterId).machines.map((machine) => [machine.id, machine]));
+  const { machines } = useMachines(clusterId);
+  const placement = usePlacement(clusterId, machines);
+  const machinesById = new Map(machines.map((machine) => [machine.id, machine]));
   const renderButton = (node: NodeProgress): ReactNode =>
     node.phase === 'WORKLOAD' && node.state === 'RUNNING' ? (
       <ActionButton
@@ -45,7 +46,7 @@ export const MaintenanceCards = ({
       )
     );
   const toCard = (node: NodeProgress): NodeCard => {
-    const machine = machines.get(node.id);
+    const machine = machinesById.get(node.id);
     const [is, text] = describeNodeProgress(node);
     const [health, healthText] = machine?.state ?? ['ok'];
     const note = node.failure ?? node.detail;

@@ -66,7 +66,7 @@ export const WhatRunsWhere = ({
   machines: readonly MachineRow[];
   visibleMachines: readonly MachineRow[];
 }) => {
-  const placement = usePlacement(clusterId);
+  const placement = usePlacement(clusterId, machines);
   const areNodesStale = useStaleSince('nodes') !== null;
   const [groupLimit, setGroupLimit] = useState(groupsPerPage);
   const [requestedGrouping, setGrouping] = useQueryParam('group');

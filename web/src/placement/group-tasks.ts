@@ -30,11 +30,26 @@ export type Placement = {
 
 const colorCount = 6;
 
+/** Hashes the name with FNV-1a, so that a colour does not depend on which other services exist. */
+const getColor = (name: string): number => {
+  const hash = [...name].reduce((sum, char) => Math.imul(sum ^ char.charCodeAt(0), 0x01000193), 0x811c9dc5);
+  return ((hash >>> 0) % colorCount) + 1;
+};
+
 const getSlotKey = ({ slot, nodeId }: Task): number | string | null => slot ?? nodeId;
 
+const endStates: readonly Task['state'][] = [
+  'COMPLETE',
+  'SHUTDOWN',
+  'FAILED',
+  'REJECTED',
+  'REMOVE',
+  'ORPHANED',
+];
+
 /** @returns null for a task that has ended or will never start. */
-const getTaskStatus = (task: Task, previous: Task | undefined): TaskStatus | null => {
-  if (task.unknownSince !== null) return 'unknown';
+const getTaskStatus = (task: Task, previous: Task | undefined, isNodeDown: boolean): TaskStatus | null => {
+  if (task.unknownSince !== null || (isNodeDown && !endStates.includes(task.state))) return 'unknown';
   const isJobTask = task.desiredState === 'COMPLETE';
   const isDesired = isCurrentTask(task) || isJobTask;
   if (task.state === 'RUNNING') return isDesired ? 'running' : 'stopping';
@@ -43,13 +58,14 @@ const getTaskStatus = (task: Task, previous: Task | undefined): TaskStatus | nul
   return task.nodeId === null || task.state === 'PENDING' ? 'waiting' : 'starting';
 };
 
-export const groupTasksByNode = (services: readonly PlacedService[]): Placement => {
+/** @param downNodeIds the nodes whose health is DOWN. After an election, Docker lists them as Unknown for a while. */
+export const groupTasksByNode = (
+  services: readonly PlacedService[],
+  downNodeIds: ReadonlySet<string>,
+): Placement => {
   const workloads = new Map<string | null, NodeWorkload>();
-  const colors = new Map<string, number>();
   for (const service of services.toSorted((a, b) => compareNames(a.name, b.name))) {
-    const colorKey = service.stack ?? service.name;
-    const color = colors.get(colorKey) ?? (colors.size % colorCount) + 1;
-    colors.set(colorKey, color);
+    const color = getColor(service.stack ?? service.name);
     const getOrAddEntry = (nodeId: string | null, hostname: string | null): ServiceOnNode => {
       const workload = workloads.get(nodeId) ?? { hostname, services: [] };
       workloads.set(nodeId, workload);
@@ -64,7 +80,8 @@ export const groupTasksByNode = (services: readonly PlacedService[]): Placement 
     const replaced = tasks.filter((task) => !isCurrentTask(task)).reverse();
     const previousBySlot = new Map(replaced.map((task) => [getSlotKey(task), task]));
     for (const task of tasks) {
-      const status = getTaskStatus(task, previousBySlot.get(getSlotKey(task)));
+      const isNodeDown = task.nodeId !== null && downNodeIds.has(task.nodeId);
+      const status = getTaskStatus(task, previousBySlot.get(getSlotKey(task)), isNodeDown);
       if (status !== null) getOrAddEntry(task.nodeId, task.hostname).tasks.push(status);
     }
     for (const { nodeId, hostname, isShared } of service.data)

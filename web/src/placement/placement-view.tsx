@@ -7,7 +7,7 @@ import { Icon } from '../ui/icon.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { isPageShortcut } from '../ui/page-keys.ts';
 import { countTasks, type ServiceOnNode } from './group-tasks.ts';
-import { PinIcon, ServiceChips } from './service-chips.tsx';
+import { isDashed, PinIcon, ServiceChips } from './service-chips.tsx';
 import type { LivePlacement } from './use-placement.ts';
 
 /** Returns text such as `6 tasks on 5 nodes, 1 waiting.`, about the highlighted service if there is one. */
@@ -38,6 +38,31 @@ const Summary = ({ placement, scope }: { placement: LivePlacement; scope: string
       {describeTasks(placement)}
       {unreadCount > 0 && <b className="warn"> The tasks of {plural(unreadCount, 'service')} are missing.</b>}
     </p>
+  );
+};
+
+const Legend = ({ placement: { services, byNode } }: { placement: LivePlacement }) => {
+  const hasIcons = services?.some(({ data, pin }) => data.length > 0 || pin !== null);
+  const hasDashedChips = [...byNode.values()].some((workload) => workload.services.some(isDashed));
+  if (!hasIcons && !hasDashedChips) return null;
+  return (
+    <span className="placement-legend" aria-hidden="true">
+      {hasDashedChips && (
+        <span>
+          <i className="dashed-swatch" /> Node down or no task
+        </span>
+      )}
+      {hasIcons && (
+        <>
+          <span>
+            <Icon name="volumes" /> Local data
+          </span>
+          <span>
+            <PinIcon /> Pinned
+          </span>
+        </>
+      )}
+    </span>
   );
 };
 
@@ -82,16 +107,7 @@ export const PlacementView = ({
           ))}
         </select>
         {loading ? <Loading what="tasks" /> : services && <Summary placement={placement} scope={scope} />}
-        {services?.some(({ data, pin }) => data.length > 0 || pin !== null) && (
-          <span className="placement-legend" aria-hidden="true">
-            <span>
-              <Icon name="volumes" /> Local data
-            </span>
-            <span>
-              <PinIcon /> Pinned
-            </span>
-          </span>
-        )}
+        <Legend placement={placement} />
       </div>
       {unassigned.length > 0 && (
         <div className="waiting-tasks">

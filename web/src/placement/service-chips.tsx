@@ -24,6 +24,9 @@ export const PinIcon = () => <i className="i i-pin" aria-hidden="true" />;
 const getMark = ({ tasks }: ServiceOnNode): StateName | null =>
   statusMarks.find(([status]) => tasks.includes(status))?.[1] ?? null;
 
+/** A chip is dashed if its node is down, or has only the service's data or pin. */
+export const isDashed = (entry: ServiceOnNode): boolean => (getMark(entry) ?? 'off') === 'off';
+
 /** Returns text such as `shop_db: 1 running, local data, pinned`. */
 const describeChip = ({ service, tasks, hasData, isPinned }: ServiceOnNode, isStale: boolean): string => {
   const counts = statusMarks.flatMap(([status]) => {

@@ -4,6 +4,7 @@ import { ServicePlacementsDocument } from '../../generated/documents.ts';
 import { useStaleSince } from '../frame/staleness.tsx';
 import { useLiveList } from '../live/live.tsx';
 import type { ApiError } from '../live/transport.ts';
+import type { Machine } from '../nodes/machine.ts';
 import { useQueryParam } from '../ui/use-query-param.ts';
 import { groupTasksByNode, type PlacedService, type Placement } from './group-tasks.ts';
 
@@ -22,6 +23,7 @@ export type LivePlacement = Placement & {
   select: (name: string | null) => void;
 };
 
+const noMachines: readonly Machine[] = [];
 const minPollSeconds = 5;
 const maxPollSeconds = 30;
 const polledTasksPerSecond = 300;
@@ -34,8 +36,10 @@ const getPollSeconds = (services: readonly PlacedService[]): number => {
 /**
  * An event refetches only its service. The list is also polled, less often the larger it is, because no event is
  * emitted when a task moves while the number of running tasks stays the same.
+ *
+ * @param machines empty if the viewer cannot read nodes. Only Docker's state of a node counts then.
  */
-export const usePlacement = (clusterId: string): LivePlacement => {
+export const usePlacement = (clusterId: string, machines: readonly Machine[] = noMachines): LivePlacement => {
   const [pollSeconds, setPollSeconds] = useState(minPollSeconds);
   const { items: services, ...query } = useLiveList(
     ServicePlacementsDocument,
@@ -44,7 +48,10 @@ export const usePlacement = (clusterId: string): LivePlacement => {
     { topics: ['service'], partialTopic: 'service', pollSeconds },
   );
   useEffect(() => setPollSeconds(getPollSeconds(services ?? [])), [services]);
-  const placement = useMemo(() => groupTasksByNode(services ?? []), [services]);
+  const placement = useMemo(() => {
+    const downNodeIds = machines.flatMap(({ node }) => (node?.health.state === 'DOWN' ? node.id : []));
+    return groupTasksByNode(services ?? [], new Set(downNodeIds));
+  }, [services, machines]);
   const [selectedName, select] = useQueryParam('service');
   const staleSince = useStaleSince('services');
   return {
