@@ -93,7 +93,7 @@ const environment = z.object({
   SKEP_TLS: z.enum(['no', 'self-signed']).default('no'),
   /** How often to read services, networks, secrets and configs, in ms. */
   SKEP_OBJECTS_INTERVAL_MS: z.coerce.number().int().min(500).max(600_000).default(10_000),
-  /** How often to read nodes, in ms. */
+  /** How often to read nodes, in ms. The workers of a large swarm are read less often, by default at least every 10 seconds. */
   SKEP_WATCH_INTERVAL_MS: z.coerce.number().int().min(100).max(60_000).default(2_000),
   /** How often to check clusters for drift, in ms. */
   SKEP_DRIFT_INTERVAL_MS: z.coerce.number().int().min(100).max(3_600_000).default(10_000),

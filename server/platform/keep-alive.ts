@@ -1,7 +1,8 @@
 // Pings WebSockets to detect dead peers. One timer serves all sockets and pings one bucket of them per tick.
 import type { WebSocket } from 'ws';
 
-const bucketCount = 40;
+/** More buckets would shorten each tick, but every tick wakes an idle server. */
+const bucketCount = 10;
 
 /**
  * Terminates a socket that has not responded to a ping by the time the next is due.

@@ -11,6 +11,7 @@ import type { BaselineDeps } from '../rollback/baseline.ts';
 import { reviewStack } from './review-stack.ts';
 
 const intervalMs = 1_000;
+const idleIntervalMs = 60_000;
 /** `docker stack deploy` writes one service after another, and all of them belong to one release. */
 const minDelayMs = 5_000;
 const maxDelayMs = 300_000;
@@ -46,11 +47,15 @@ export const watchReleases = (
   const { clusters, services, state, versions, clock, log } = deps;
   const stacksByCluster = new Map<string, Map<string, WatchedStack>>();
   const changedClusters = new Set(clusters.list().map(({ id }) => id));
-  const unsubscribe = state.onChange((clusterId) => changedClusters.add(clusterId));
   const loop = createLoop({
     intervalMs,
     onError: (err) => log.error({ err }, 'the releases of stacks were not checked'),
     clock,
+  });
+  let isIdle = false;
+  const unsubscribe = state.onChange((clusterId) => {
+    changedClusters.add(clusterId);
+    if (isIdle) loop.wake();
   });
 
   const scheduleReviews = (clusterId: string): void => {
@@ -112,12 +117,17 @@ export const watchReleases = (
     );
   };
 
-  const runPass = async (): Promise<void> => {
+  const runPass = async (): Promise<number> => {
+    isIdle = false;
+    const hadChanges = changedClusters.size > 0;
     for (const clusterId of changedClusters) scheduleReviews(clusterId);
     changedClusters.clear();
     for (const clusterId of stacksByCluster.keys())
       if (!clusters.find(clusterId)) stacksByCluster.delete(clusterId);
     await Promise.all([...stacksByCluster].map(([clusterId, stacks]) => reviewDueStacks(clusterId, stacks)));
+    const stacks = [...stacksByCluster.values()].flatMap((byName) => [...byName.values()]);
+    isIdle = !hadChanges && changedClusters.size === 0 && stacks.every(({ dueAtMs }) => dueAtMs === Infinity);
+    return isIdle ? idleIntervalMs : intervalMs;
   };
   if (versions.isEnabled) loop.start(runPass);
   return () => {
