@@ -2,6 +2,7 @@
 // with curl.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { writeContexts } from '../cli/contexts.ts';
 import type { DemoSystem } from './system.ts';
 
 /** Quotes a string so that a shell treats it as one word. */
@@ -80,20 +81,32 @@ export const createDemoCommands = (
 
 const checkout = resolve(import.meta.dirname, '..');
 
+/** In the user's shell, these variables would take precedence over the demo's context. */
+const contextOverrides = [
+  'SKEP_SERVER',
+  'SKEP_SERVER_PIN',
+  'SKEP_KEY',
+  'SKEP_KEY_FILE',
+  'SKEP_CONTEXT',
+  'SKEP_CLUSTER',
+];
+
 /**
- * Writes the commands `skep`, `skep-server` and `demo-power` for this demo, so that the user's own contexts are not
- * changed.
+ * Writes the commands `skep`, `skep-server` and `demo-power` for this demo. This `skep` has its own context, so it
+ * asks before a risky change as an installed `skep` does, and the user's contexts are not read or changed.
  * @param dir the demo's data folder.
  * @param cluster the default cluster. With --keep, the server also has the clusters of earlier demos.
  * @returns the shell command that puts them on the PATH.
  */
 export const writeCommandScripts = ({
   url,
+  adminKey,
   dir,
   cluster,
   powerSocket,
 }: {
   url: string;
+  adminKey: string;
   dir: string;
   cluster: string | null;
   powerSocket: string;
@@ -108,14 +121,15 @@ export const writeCommandScripts = ({
   ): void => {
     const exports = Object.entries(env).map(([key, value]) => `export ${key}=${quote(value)}\n`);
     const command = [process.execPath, join(checkout, program), ...args].map(quote).join(' ');
-    const script = `#!/bin/sh\nunset SKEP_KEY\n${exports.join('')}exec ${command} "$@"\n`;
+    const script = `#!/bin/sh\nunset ${contextOverrides.join(' ')}\n${exports.join('')}exec ${command} "$@"\n`;
     writeFileSync(join(binDir, name), script, { mode: 0o755 });
   };
-  writeScript(
-    'skep',
-    { SKEP_SERVER: url, SKEP_KEY_FILE: join(dir, 'admin-key'), SKEP_CLUSTER: cluster ?? '' },
-    'dist/skep-launcher.cjs',
-  );
+  const cliEnv = { XDG_CONFIG_HOME: join(dir, 'config') };
+  writeContexts(cliEnv, {
+    current: 'demo',
+    contexts: { demo: { server: url, key: adminKey, cluster, on: null, confirm: true } },
+  });
+  writeScript('skep', cliEnv, 'dist/skep-launcher.cjs');
   writeScript('skep-server', { SKEP_DATA_DIR: join(dir, 'data') }, 'dist/server.cjs');
   writeScript('demo-power', {}, 'demo/power-command.mjs', powerSocket);
   return `export PATH=${quote(binDir)}:"$PATH"`;

@@ -50,13 +50,14 @@ const writeDemoJson = ({ url, console, adminKey, engines, hosts }: DemoSystem): 
 
 const formatSuggestions = ({ hosts }: DemoSystem, isIdle: boolean): string[] => {
   const names = hosts.map(({ machine }) => machine.hostname);
+  const powerHost = names.at(isIdle ? -1 : -2);
   const swarmSuggestions = [
     ['skep problems', 'find out why the service shop has no tasks'],
     [`skep swarm join --host ${names.at(-1)}`, 'join the spare host'],
   ];
   return [
     ...(isIdle ? [['skep host ls', 'list the hosts']] : swarmSuggestions),
-    [`demo-power off ${names.at(isIdle ? -1 : -2)}`, 'switch a machine off, or on again'],
+    [`demo-power off ${powerHost}`, `switch a host off; to bring it back: demo-power on ${powerHost}`],
     ['skep-server sign-in-link', 'print a new link to the console'],
   ].map(([command = '', description]) => `  ${command.padEnd(30)} ${description}`);
 };
@@ -95,7 +96,7 @@ const printNextSteps = async ({
     'Console (the link works once, for five minutes):',
     `  ${createSignInLink.link.replace(system.console, viteOrigin ?? system.console)}`,
     'For commands, run this in another terminal:',
-    `  ${writeCommandScripts({ url: system.url, dir, cluster, powerSocket })}`,
+    `  ${writeCommandScripts({ url: system.url, adminKey: system.adminKey, dir, cluster, powerSocket })}`,
     'Then try:',
     ...formatSuggestions(system, cluster === null),
   ];

@@ -1,6 +1,6 @@
 // Follows the README and docs/start/tutorial.md on the demo, with simulated engines, and compares the responses.
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -12,6 +12,7 @@ import { startDemo } from '../../support/demo.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
 import { createResponseChecker } from '../../support/graphql-examples.ts';
 import { readSnippets, snippet } from '../../support/snippets.ts';
+import { answerIfAsked, spawnInTerminal } from '../../support/terminal.ts';
 import { until } from '../../support/until.ts';
 import { connect, type Subscriber, subscribe } from '../../support/ws-subscriber.ts';
 
@@ -49,14 +50,16 @@ const startDocumentedDemo = async (command: string) => {
       cwd: checkout,
       env: { ...process.env, XDG_CONFIG_HOME: join(checkout, 'config') },
     });
-  return { graphql, follow, waitForHistory, runShell };
+  return { demo, checkout, graphql, follow, waitForHistory, runShell };
 };
 
 const isLabelChange = ({ changes }: Record<string, any>): boolean => changes[0]?.path === 'labels.disk';
 
 it('README.md', { timeout: 300_000 }, async () => {
   const blocks = readShellBlocks('README.md', '## Try it');
-  const { graphql, follow, waitForHistory, runShell } = await startDocumentedDemo(at(blocks, 0));
+  const { demo, checkout, graphql, follow, waitForHistory, runShell } = await startDocumentedDemo(
+    at(blocks, 0),
+  );
   const [setPath, problems, joinSpare, drain] = at(blocks, 1).split('\n');
   const runCommand = (command = '') => runShell(`${setPath}\n${command}`);
   const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
@@ -73,6 +76,26 @@ it('README.md', { timeout: 300_000 }, async () => {
     code: 3,
     stderr: expect.stringContaining('blog_db would stop'),
   });
+
+  // On a terminal, the demo's skep asks as an installed skep does, whatever the user's own settings are.
+  const userConfig = join(checkout, 'config');
+  const userEnv = {
+    PATH: process.env.PATH,
+    HOME: checkout,
+    XDG_CONFIG_HOME: userConfig,
+    SKEP_CONTEXT: 'own',
+    SKEP_KEY: 'own',
+  };
+  const answerNo = (command = '') =>
+    answerIfAsked(spawnInTerminal(['sh', '-c', `cd '${checkout}'\n${setPath}\n${command}`], userEnv), 'n\r');
+  expect(await answerNo(drain)).toMatchObject({
+    code: 3,
+    wasAsked: false,
+    output: expect.stringContaining('blog_db would stop'),
+  });
+  expect(await answerNo('skep service move blog_db --to web-4')).toMatchObject({ code: 3, wasAsked: true });
+  expect(existsSync(userConfig)).toBe(false);
+
   expect((await runInlineCommand('skep-server sign-in-link')).stdout).toContain('/#ticket=skep_ticket_');
 
   const [subscription, mutation, , event, query] = readSnippets('README.md')
@@ -90,7 +113,8 @@ it('README.md', { timeout: 300_000 }, async () => {
 
   const waitForHealth = (state: string) =>
     events.next(({ node }) => node.hostname === 'web-3' && node.health.state === state, state, 60_000);
-  await runInlineCommand('demo-power off web-3');
+  expect(demo.output()).toContain('to bring it back: demo-power on web-3');
+  expect((await runInlineCommand('demo-power off web-3')).stdout).toContain('demo-power on web-3');
   await waitForHealth('DOWN');
   events.received.length = 0;
   await runInlineCommand('demo-power on web-3');
