@@ -1,7 +1,7 @@
 // Nodes come first in the console, and the page of a node starts with what happened to it.
 import { expect, it, onTestFinished } from 'vitest';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { chooseProblemStep, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { startDataConsole } from '../support/data-console.ts';
 
 it.skipIf(browserSkipReason)('has one row for a pin and one for a move, on the first screen', async () => {
@@ -56,3 +56,41 @@ it.skipIf(browserSkipReason)('has one row for a pin and one for a move, on the f
   expect(await findViolations(page)).toEqual([]);
   expect(faults).toEqual([]);
 });
+
+it.skipIf(browserSkipReason)(
+  'gives a dead node one start of its outage, and offers to pause it',
+  async () => {
+    const { page, goto, home, faults, stop, perform, cluster, system } = await startDataConsole();
+    onTestFinished(stop);
+    expect(await perform('pinService', { cluster, service: 'shop_db' })).toMatchObject({ failure: null });
+    await goto('/nodes');
+    await page.getByRole('table').getByRole('link', { name: home.hostname, exact: true }).click();
+    await home.powerOff();
+    await system.members.find(({ host }) => host === home)?.agent.end();
+    const problem = page.locator('[data-problem=NODE_DOWN]');
+    await problem.getByText(`pause ${home.hostname} until it is back.`).waitFor();
+    expect(await problem.innerText()).not.toMatch(/Show command|Began/);
+
+    const period = await page
+      .getByRole('region', { name: 'History' })
+      .getByText(/^Since /)
+      .innerText();
+    await page.locator('.head').getByText(`Down ${period.toLowerCase()}.`).waitFor();
+    await page.getByRole('region', { name: 'What ran here' }).waitFor();
+    expect(await page.getByRole('columnheader', { name: 'For', exact: true }).count()).toBe(0);
+
+    // The CLI and notifications print the cause.
+    const { problems } = await system.graphql('{ problems { cause } }');
+    expect(problems).toContainEqual({
+      cause: expect.stringContaining(`skep node update --availability pause ${home.hostname}`),
+    });
+    await chooseProblemStep(problem, 'Pause');
+    const dialog = page.getByRole('dialog');
+    await confirmAction(dialog, 'Pause', 'until it is back');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    const { node } = await system.graphql(`{ node(ref: "${home.hostname}") { availability } }`);
+    expect(node.availability).toBe('PAUSE');
+    await problem.getByText('To prevent that').waitFor({ state: 'detached' });
+    expect(faults).toEqual([]);
+  },
+);

@@ -52,11 +52,12 @@ export const createMutationAction = (
   const inputType = `${name.charAt(0).toUpperCase()}${name.slice(1)}Input`;
   const source = `mutation($input: ${inputType}!) { act: ${name}(input: $input) { ...OperationParts } } ${OperationPartsFragmentDoc}`;
   const document = source as unknown as ActionMutation<object>;
-  const { service, protection } = input as { service?: string; protection?: string };
+  const { service, protection, availability } = input as Partial<Record<string, string>>;
   // These titles are a bare verb, and their steps name the service.
   const subject = !details.title && /^(pin|unpin|move)Service$/.test(name) ? (service ?? '') : '';
+  const title = availability === 'PAUSE' && name === 'setNodeAvailability' ? 'Pause' : titles[name];
   return createAction(request, document, input as object, {
-    title: protection === 'FULL' ? 'Turn on protection' : (titles[name] ?? 'Apply'),
+    title: protection === 'FULL' ? 'Turn on protection' : (title ?? 'Apply'),
     ...details,
     subject,
   });

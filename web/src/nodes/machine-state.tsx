@@ -2,18 +2,22 @@
 import type { ReactNode } from 'react';
 import { describeNodeChange } from '../../../shared/node-change-verbs.ts';
 import { withoutParentId } from '../../../shared/step-reason.ts';
-import { NodeLastChangesDocument } from '../../generated/documents.ts';
+import { NodeLastChangesDocument, OngoingOutageDocument } from '../../generated/documents.ts';
 import { ObservedState } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
-import { TimeSpan } from '../ui/time.tsx';
+import { formatTimeWithDay } from '../ui/time.tsx';
 import type { Machine } from './machine.ts';
 import type { NodeDetails } from './machine-facts.tsx';
 import { inactiveLabels } from './state.ts';
 
-/** @param since when the machine went down or lost its agent. */
+/**
+ * @param since when Docker listed the node as Down, or the machine lost its agent. The start of an ongoing outage
+ * takes precedence, so that the header agrees with the history.
+ */
 export const MachineState = ({
   machine: {
     id,
+    node,
     state: [stateName, stateText],
   },
   availability = 'ACTIVE',
@@ -25,6 +29,14 @@ export const MachineState = ({
 }): ReactNode => {
   const pause = availability === 'ACTIVE';
   const { data } = useLiveQuery(NodeLastChangesDocument, { id }, { topics: ['node'], onlyIds: [id], pause });
+  const isDown = node?.health.state === 'DOWN';
+  // No event reports an outage itself.
+  const { data: outageData } = useLiveQuery(
+    OngoingOutageDocument,
+    { id },
+    { topics: ['node'], onlyIds: [id], pollSeconds: 10, pause: !isDown },
+  );
+  const startedAt = (isDown && outageData?.outages.edges[0]?.node.startedAt) || since;
   const lastChange = data?.node?.lastAvailabilityChange;
   // The two queries reload separately, so the change can be that of the previous availability.
   const change = !pause && lastChange?.new === availability ? lastChange : null;
@@ -48,13 +60,7 @@ export const MachineState = ({
       <ObservedState of="nodes" is={stateName}>
         {stateText}
       </ObservedState>
-      {since && (
-        <>
-          {' '}
-          for <TimeSpan at={since} />
-        </>
-      )}
-      .
+      {startedAt && ` since ${formatTimeWithDay(startedAt)}`}.
       {change && (
         <>
           {' '}

@@ -4,7 +4,8 @@ import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/document
 import { ObservedState, useStaleSince } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName, usageColumns } from '../services/columns.tsx';
-import { formatTaskState, getTaskMark, isCurrentTask, isKnownRunning } from '../services/task-state.ts';
+import { formatTaskState } from '../services/format-task-state.ts';
+import { getTaskMark, isCurrentTask, isKnownRunning } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
@@ -75,6 +76,9 @@ const columns: readonly Column<TaskRow>[] = [
   },
 ];
 
+/** On a node that is down, the time since the last change of a task would read as the length of the outage. */
+const downColumns = columns.filter(({ title }) => title !== 'For');
+
 export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string; isDown: boolean }) => {
   const { data, errors, loading, reload } = useLiveQuery(
     NodeTasksDocument,
@@ -103,7 +107,12 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
       ) : loading ? (
         <Loading what="tasks" />
       ) : rows.length > 0 ? (
-        <Table label="Tasks" items={rows} columns={columns} hasKeyboardNavigation={!isDown} />
+        <Table
+          label="Tasks"
+          items={rows}
+          columns={isDown ? downColumns : columns}
+          hasKeyboardNavigation={!isDown}
+        />
       ) : (
         errors.length === 0 && <p className="quiet">No tasks run here.</p>
       )}

@@ -3,7 +3,7 @@ import type { ReactElement, ReactNode } from 'react';
 import { Link } from 'wouter';
 import { type ProblemSummary, useSituation } from '../frame/situation.tsx';
 import { CrashLog, isCrash } from '../problems/crash-log.tsx';
-import { describeStep, toSentence } from '../problems/problem-text.ts';
+import { describeCause, describeStep } from '../problems/problem-text.ts';
 import { ControlButton } from '../problems/step-button.tsx';
 import { getSubjectHref } from '../problems/step-link.ts';
 import { useProblemControls } from '../problems/use-problem-controls.tsx';
@@ -100,8 +100,10 @@ const ProblemRow = ({
   isFirst: boolean;
   isOnSubjectPage: boolean;
 }): ReactElement => {
-  const { kind, what, severity, isPlanned, since, cause, silencedUntil, nextStep } = problem;
+  const { kind, what, severity, isPlanned, since, cause, silencedUntil, nextStep, precautionStep } = problem;
   const { button, menu } = useProblemControls(problem, isOnSubjectPage);
+  // The header of a node's page has the start of the outage, which is earlier than that of the problem.
+  const showsStart = !(isOnSubjectPage && kind === 'NODE_DOWN');
   return (
     <li data-problem={kind}>
       {isPlanned ? (
@@ -114,13 +116,15 @@ const ProblemRow = ({
           <h3>
             <ProblemTitle problem={problem} />
           </h3>
-          <span className="small quiet">
-            {isPlanned ? 'Planned, began' : 'Began'} <TimeSpan at={since} /> ago
-            {clusterName && `, in ${clusterName}`}
-          </span>
+          {showsStart && (
+            <span className="small quiet">
+              {isPlanned ? 'Planned, began' : 'Began'} <TimeSpan at={since} /> ago
+              {clusterName && `, in ${clusterName}`}
+            </span>
+          )}
         </div>
         <p>
-          Cause: <ServerText text={toSentence(cause)} />
+          Cause: <ServerText text={describeCause(cause, precautionStep)} />
           {silencedUntil && ` Silenced until ${formatTimeWithDay(silencedUntil)}.`}
         </p>
         {!button && <p>{describeStep(nextStep)}</p>}

@@ -11,5 +11,11 @@ export const localizeTimes = (text: string): string =>
 export const toSentence = (text: string): string =>
   `${localizeTimes(text)}${/[.!?”"]$/.test(text) ? '' : '.'}`;
 
+/** Leaves out the command of a precaution that the menu offers. The cause has that command without `--cluster`. */
+export const describeCause = (cause: string, precaution: ProblemStep | null): string => {
+  const command = precaution?.mutation && precaution.command?.replace(/ --cluster .*/, '');
+  return toSentence(command ? cause.replace(`: ${command}`, '') : cause);
+};
+
 export const describeStep = ({ text, ask }: ProblemStep): string =>
   ask === null ? toSentence(text) : `${toSentence(text)} Ask ${ask}.`;

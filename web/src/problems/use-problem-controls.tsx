@@ -33,7 +33,7 @@ const canSilence = ({ severity, isPlanned, causedById, silencedUntil }: ProblemS
 
 /** @param isOnSubjectPage omits the controls that lead to the page of the problem's subject. */
 export const useProblemControls = (problem: ProblemSummary, isOnSubjectPage: boolean): ProblemControls => {
-  const { kind, what, subject, clusterId, stack, nextStep, alternativeStep } = problem;
+  const { kind, what, subject, clusterId, stack, nextStep, alternativeStep, precautionStep } = problem;
   const request = useRequest();
   const openDialog = useDialog();
   const [path] = useLocation();
@@ -56,6 +56,7 @@ export const useProblemControls = (problem: ProblemSummary, isOnSubjectPage: boo
     kind === 'DISK_FULL' && !isOnSubjectPage ? { kind: 'NODE_DISK', ref: null } : nextStep.view;
   const next = unlessHere(useStepControl({ ...nextStep, view }, options));
   const alternative = unlessHere(useStepControl(alternativeStep, options));
+  const precaution = useStepControl(precautionStep, options);
   const canReplace = kind === 'NODE_DOWN' && alternativeStep?.view?.kind === 'NODE_DECOMMISSION';
   const silentHost = useHosts({ pause: !canReplace }).hosts.find(
     ({ node, status }) => canReplace && node?.id === subject.id && status !== 'CONNECTED',
@@ -88,6 +89,7 @@ export const useProblemControls = (problem: ProblemSummary, isOnSubjectPage: boo
   const action = findAction();
   const isManual = !action && nextStep.command !== null;
   const menu = [
+    precaution,
     silentHost &&
       toControl('Replace', 'host:update', (close) => (
         <ReplaceDialog hostId={silentHost.id} onClose={close} />

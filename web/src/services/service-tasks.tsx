@@ -16,7 +16,8 @@ import { ErrorList, Loading } from '../ui/notice.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { usageColumns } from './columns.tsx';
-import { formatTaskState, getTaskMark, isCurrentTask, isKnownRunning, isRestarting } from './task-state.ts';
+import { formatTaskState } from './format-task-state.ts';
+import { getTaskMark, isCurrentTask, isKnownRunning, isRestarting } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
 /** `past` holds the tasks that this one replaced, newest first. */

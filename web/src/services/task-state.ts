@@ -1,7 +1,4 @@
 // Derives a task's display state and whether it is meant to be running.
-import { formatEnum } from '../ui/format.ts';
-import type { StateName } from '../ui/state.tsx';
-import { formatTimeOrDate } from '../ui/time.tsx';
 
 type Task = { state: string; desiredState: string; unknownSince: string | null };
 
@@ -13,11 +10,7 @@ export const isCurrentTask = ({ desiredState }: Pick<Task, 'desiredState'>): boo
 export const isKnownRunning = ({ state, unknownSince }: Omit<Task, 'desiredState'>): boolean =>
   state === 'RUNNING' && unknownSince === null;
 
-/** Returns text such as `running` or `not known since 01:57`. */
-export const formatTaskState = ({ state, unknownSince }: Task): string =>
-  unknownSince === null ? formatEnum(state) : `not known since ${formatTimeOrDate(unknownSince)}`;
-
-export const getTaskMark = ({ state, desiredState, unknownSince }: Task): StateName => {
+export const getTaskMark = ({ state, desiredState, unknownSince }: Task): 'ok' | 'bad' | 'busy' | 'off' => {
   if (unknownSince !== null) return 'off';
   if (state === 'RUNNING') return 'ok';
   if (['FAILED', 'REJECTED', 'ORPHANED'].includes(state)) return 'bad';

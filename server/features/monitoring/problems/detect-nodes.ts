@@ -13,7 +13,7 @@ import { getNodeRemedy } from '../../../swarm/clusters/health/node-remedies.ts';
 import { removeUnfinishedJoins } from '../../../swarm/membership/join/unfinished-joins.ts';
 import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
-export type CauseAndSteps = Pick<DetectedProblem, 'cause' | 'next' | 'alternative'>;
+export type CauseAndSteps = Pick<DetectedProblem, 'cause' | 'next' | 'alternative' | 'precaution'>;
 
 /** With these causes, the engine still runs the tasks that the managers start elsewhere. */
 const cutOffCauses: ReadonlySet<HealthCause> = new Set(['NO_HEARTBEAT', 'ADDRESS_CHANGED']);

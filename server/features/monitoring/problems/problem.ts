@@ -137,6 +137,8 @@ export type Problem = {
   next: NextStep;
   /** Another way to end the problem, which gives something up. */
   alternative?: NextStep;
+  /** Prevents further damage without ending the problem. The cause mentions it too, for readers of plain text. */
+  precaution?: NextStep;
   /** Another problem already explains this one. It may still raise its own alarm later. */
   isCovered?: boolean;
   /** It names a likely replacement that is outside the cluster, which a grant for the cluster does not show. */

@@ -3,7 +3,7 @@
 
 import { followsPin } from '../../../../shared/service-pins.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import { formatNextStep, mutationStep, nextStep } from '../../../platform/next-step.ts';
+import { formatNextStep, mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
@@ -29,13 +29,15 @@ export const addPauseForPinnedTasks = (
     3,
   )} on the same data`;
   if (!isCutOff) {
-    const advice = nextStep(
+    const precaution = mutationStep(
       `If only its network has failed, ${risk} when it reconnects. To prevent that, pause ${hostname} until it is back`,
       skep.setAvailability('PAUSE', [hostname], [id]),
+      clusterId,
     );
     return {
       ...explanation,
-      cause: `${explanation.cause}. ${formatNextStep(advice)}`,
+      cause: `${explanation.cause}. ${formatNextStep(precaution)}`,
+      precaution,
     };
   }
   const pause = mutationStep(

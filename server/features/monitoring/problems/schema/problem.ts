@@ -70,6 +70,12 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
       description: 'Another way to end the problem, which gives something up, such as data on another node.',
       resolve: (problem) => problem.alternative && withPlace(problem.alternative, getPlace(problem)),
     }),
+    precautionStep: t.field({
+      type: NextStepRef,
+      nullable: true,
+      description: 'Prevents further damage without ending the problem. `cause` mentions it too.',
+      resolve: (problem) => problem.precaution && withPlace(problem.precaution, getPlace(problem)),
+    }),
     causedById: t.exposeID('causedBy', {
       nullable: true,
       description:

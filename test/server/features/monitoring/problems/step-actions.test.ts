@@ -22,7 +22,6 @@ const exceptions = [
   'detect-joins.ts: addConstraint',
   'detect-leftovers.ts: scaleService',
   'detect-stale-data.ts: addConstraint',
-  'returning-writers.ts: setAvailability',
 ];
 
 it('leaves no step to the terminal', () => {
