@@ -85,12 +85,29 @@ export const ensureManager = async (
   const [node] = requireNodes(state, [nodeId]);
   if (node && isWorkingManager(node)) {
     run.observed(state.began);
+    // After an earlier promotion, the managers can list the node before its own engine is a manager.
+    if (deps.hosts.findByNode(nodeId)?.report?.swarm?.controlAvailable === false)
+      await awaitControl(deps, run, nodeId);
     if (run.resumed) await awaitWrites(deps, run, clusterId, nodeId);
     return false;
   }
   if (node?.role === 'WORKER') checkGuards(await validatePromotion(deps, state.nodes, [node]), run.operation);
   await promoteNode(deps, run, clusterId, nodeId);
   return true;
+};
+
+const awaitControl = async (
+  { settle }: Pick<RoleDeps, 'settle'>,
+  run: Run,
+  nodeId: string,
+): Promise<void> => {
+  if (await settle.waitForControl(run, nodeId, true)) return;
+  run.warn({
+    code: 'CONTROL_PENDING',
+    message:
+      'the managers list it, but its own engine does not work as a manager yet; check the engine’s log',
+    target: nodeId,
+  });
 };
 
 /**
@@ -121,13 +138,7 @@ const promoteNode = async (
     promotionTimeoutMs,
     hooks,
   );
-  if (!(await settle.waitForControl(run, nodeId, true)))
-    run.warn({
-      code: 'CONTROL_PENDING',
-      message:
-        'the managers list it, but its own engine does not work as a manager yet; check the engine’s log',
-      target: nodeId,
-    });
+  await awaitControl(deps, run, nodeId);
   if (run.clock.monotonicMs() - startedMs > run.clock.workTimeoutMs(slowMs))
     run.warn({
       code: 'SLOW_PROMOTION',
