@@ -8,8 +8,7 @@ export const localizeTimes = (text: string): string =>
     formatTimeWithDay(`${day}T${time}Z`),
   );
 
-const toSentence = (text: string): string =>
-  `${localizeTimes(text)}${/[.!?”"]$/.test(text) ? '' : '.'}`;
+const toSentence = (text: string): string => `${localizeTimes(text)}${/[.!?”"]$/.test(text) ? '' : '.'}`;
 
 /** Leaves out the command of a precaution that the menu offers. The cause has that command without `--cluster`. */
 export const describeCause = (cause: string, precaution: ProblemStep | null): string => {
