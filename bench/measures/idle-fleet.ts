@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { at } from '../../test/support/at.ts';
-import { recordEngineCalls } from '../../test/support/engine-calls.ts';
+import { recordEngineCalls, sumMegabytes } from '../../test/support/engine-calls.ts';
 import { startConnectedFleet } from '../connected-fleet.ts';
 import { measureCpuMs, settleMs } from '../cpu.ts';
 import type { Measure, Sample } from '../measure.ts';
@@ -51,8 +51,7 @@ export const idleFleet: Measure = {
         measureCpuMs(pid, () => delay(windowMs)),
         recordEngineCalls(engine, () => delay(windowMs)),
       ]);
-      const megabytes = calls.reduce((sum, { bytes }) => sum + bytes, 0) / 1e6;
-      idleFleetResponses.push({ ours: (megabytes * 60_000) / windowMs, reference: 0 });
+      idleFleetResponses.push({ ours: (sumMegabytes(calls) * 60_000) / windowMs, reference: 0 });
       idleFleetCpu.push({ ours: (100 * cpuMs) / windowMs, reference: 0 });
       agentTraffic.push({ ours: (readWrittenBytes(agentPid) - writtenBefore) / windowMs, reference: 0 });
     }

@@ -1,16 +1,11 @@
 // Measures what the engines send for a change of nodes that moves no task, when a dry run comes first as at a terminal.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CallRecord } from '../../lab/simulated/http-server.ts';
-import { recordEngineCalls } from '../../test/support/engine-calls.ts';
+import { recordEngineCalls, sumMegabytes } from '../../test/support/engine-calls.ts';
 import { until } from '../../test/support/until.ts';
 import { startManyServices } from '../many-services.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { protectCluster } from '../server.ts';
-
-const toMegabytes = (calls: readonly CallRecord[]): Sample => ({
-  ours: calls.reduce((sum, { bytes }) => sum + bytes, 0) / 1e6,
-  reference: 0,
-});
 
 export const nodeChanges: Measure = {
   maxRounds: 3,
@@ -89,8 +84,8 @@ export const nodeChanges: Measure = {
       );
       const taskLists = [...label, ...promotion].filter(({ path }) => path === '/tasks');
       nodeChangeTaskLists.push({ ours: taskLists.length, reference: 0 });
-      labelResponses.push(toMegabytes(label));
-      promotionResponses.push(toMegabytes(promotion));
+      labelResponses.push({ ours: sumMegabytes(label), reference: 0 });
+      promotionResponses.push({ ours: sumMegabytes(promotion), reference: 0 });
       const reason = 'the next round';
       await perform('demoteNodes', 'DemoteNodesInput', {
         nodes: workers,

@@ -11,3 +11,6 @@ export const recordEngineCalls = async (
   await work();
   return engine.calls().filter((call) => !earlier.has(call));
 };
+
+export const sumMegabytes = (calls: readonly CallRecord[]): number =>
+  calls.reduce((sum, { bytes }) => sum + bytes, 0) / 1e6;

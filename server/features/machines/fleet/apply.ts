@@ -12,6 +12,7 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { skipPendingTargets } from '../../../operations/skip-targets.ts';
 import { writesThroughChildren } from '../../../operations/writes.ts';
+import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { remedies } from '../../../platform/remedies.ts';
 import { limitHeapGrowth } from '../../../platform/v8-flags.ts';
@@ -56,11 +57,8 @@ const runInParallel = async <Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<void>,
 ): Promise<void> => {
-  const queue = items.values();
-  const runWorker = async (): Promise<void> => {
-    for (const item of queue) await work(item);
-  };
-  await Promise.all(Array.from({ length: maxParallelSteps }, runWorker));
+  const limit = createConcurrencyLimit(maxParallelSteps);
+  await Promise.all(items.map((item) => limit(() => work(item))));
 };
 
 const executeSteps = async (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<void> => {
