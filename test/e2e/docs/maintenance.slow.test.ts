@@ -28,6 +28,10 @@ const waitForTurn = async (system: System, hostname: string): Promise<void> => {
   await until(async () => (await listDrained(system)).join() === hostname, `only ${hostname} is drained`);
 };
 
+/** Either follower may come first. */
+const waitForFirstNode = async (system: System): Promise<void> =>
+  waitForTurn(system, await until(async () => (await listDrained(system))[0], 'a node is drained'));
+
 it('docs/nodes/maintenance.md: patches and upgrades', async () => {
   const { system, shell } = await startManualSwarm();
   await checkConsoleExamples('docs/nodes/maintenance.md', shell, {
@@ -40,11 +44,21 @@ it('docs/nodes/maintenance.md: patches and upgrades', async () => {
   await until(async () => (await readMaintenance(system)).state === 'SUCCEEDED', 'the maintenance succeeds');
   expect(await listDrained(system)).toEqual([]);
 
-  // test/e2e/reference-swarm/engine-upgrade.long.real.test.ts runs these commands to the end, with real upgrades.
+  // test/e2e/reference-swarm/engine-upgrade.long.real.test.ts runs this command to the end, with real upgrades.
+  await checkConsoleExamples('docs/nodes/maintenance.md', shell, {
+    section: '## Swarms with one or two managers',
+    varying: openStates,
+  });
+  await waitForTurn(system, 'web-1');
+});
+
+it('docs/nodes/maintenance.md: an upgrade with three managers needs no override', async () => {
+  const { system, shell } = await startManualSwarm();
+  await prepare(shell, 'skep node promote web-2 web-3');
   await checkConsoleExamples('docs/nodes/maintenance.md', shell, {
     section: '## Upgrade Docker Engine',
-    varying: openStates,
-    before: { 'skep maintenance proceed': () => waitForTurn(system, 'web-1') },
+    varying: [...openStates, /web-[23]/],
+    before: { 'skep maintenance proceed': () => waitForFirstNode(system) },
   });
 });
 
@@ -66,11 +80,8 @@ it('docs/nodes/maintenance.md: a graceful drain and a rebalance', async () => {
 it('docs/nodes/load-balancers.md', async () => {
   const { system, shell } = await startManualSwarm();
   await prepare(shell, 'skep node promote web-2 web-3');
-  // Either follower may come first.
-  const waitForFirstNode = async () =>
-    waitForTurn(system, await until(async () => (await listDrained(system))[0], 'a node is drained'));
   await checkConsoleExamples('docs/nodes/load-balancers.md', shell, {
     varying: [...openStates, /web-[23]/],
-    before: { 'skep maintenance show': waitForFirstNode },
+    before: { 'skep maintenance show': () => waitForFirstNode(system) },
   });
 });

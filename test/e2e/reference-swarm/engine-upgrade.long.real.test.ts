@@ -51,10 +51,8 @@ describe.skipIf(engines.kind !== 'real')('an engine upgrade with the server kill
           300_000,
         );
 
-      const [roll = '', proceed = ''] = readShellBlocks(
-        'docs/nodes/maintenance.md',
-        '## Upgrade Docker Engine',
-      );
+      const [roll = ''] = readShellBlocks('docs/nodes/maintenance.md', '## Swarms with one or two managers');
+      const [, proceed = ''] = readShellBlocks('docs/nodes/maintenance.md', '## Upgrade Docker Engine');
       await expect(run(roll)).rejects.toThrow('exit code 4');
       for (const index of swarm.hosts.keys()) {
         const { hostname, out } = await waitForTurn();
