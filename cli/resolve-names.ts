@@ -23,7 +23,7 @@ import type { Session } from './session.ts';
 
 type NamedCluster = { id: string; name: string; state: string };
 
-const formatNames = (names: readonly string[]): string => names.slice(0, 10).join(', ') || 'none';
+const formatCandidates = (names: readonly string[]): string => names.slice(0, 10).join(', ') || 'none';
 
 /** Rejects comma-separated names: as in the Docker CLI, names are separated by spaces. */
 const checkName = (name: string): void => {
@@ -41,7 +41,7 @@ export const ambiguousNameError = <Item extends { id: string }>(
 ): CliError => {
   const descriptions = found.map((item) => `${item.id} (${describe(item).filter(Boolean).join(', ')})`);
   return usageError(
-    `'${name}' matches several: ${toSingleLine(formatNames(descriptions))}`,
+    `'${name}' matches several: ${toSingleLine(formatCandidates(descriptions))}`,
     'Use the full id',
   );
 };
@@ -90,7 +90,7 @@ export const resolveCluster = async (session: Session, nameOrId?: string): Promi
   if (!only) throw notFoundError('There is no cluster.', noClusterHint);
   if (second)
     throw usageError(
-      `There are several clusters: ${toSingleLine(formatNames(active.map((cluster) => cluster.name)))}`,
+      `There are several clusters: ${toSingleLine(formatCandidates(active.map((cluster) => cluster.name)))}`,
       'Choose one with --cluster NAME or SKEP_CLUSTER',
     );
   return only;

@@ -1,5 +1,5 @@
 // Recognizes and describes a failed deployment that nobody has acted on yet.
-import { formatNames } from './wording.ts';
+import { formatNamesOrCount } from './wording.ts';
 
 type VersionFacts = { number: number; cause: string; outcome: string; operationId: string };
 type RollbackFacts = Pick<VersionFacts, 'cause' | 'outcome'> & { restoredFrom: number | null };
@@ -37,7 +37,7 @@ export const describeAutomaticRollback = ({ cause, outcome, restoredFrom }: Roll
 type RolledBackUpdate = { serviceName: string };
 
 const formatServices = (updates: readonly RolledBackUpdate[]): string =>
-  formatNames(
+  formatNamesOrCount(
     updates.map(({ serviceName }) => serviceName),
     'service',
   );

@@ -1,4 +1,5 @@
 // Describes the result of a what-if question, for `skep` and the console.
+import { formatNames } from './format-names.ts';
 
 type Quorum = { managers: number; reachable: number; needed: number; tolerates: number };
 
@@ -20,7 +21,6 @@ export const summarizeHarm = (services: readonly { name: string; fate: string }[
   harms
     .flatMap(([fate, label]) => {
       const names = services.filter((service) => service.fate === fate).map(({ name }) => name);
-      const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : '';
-      return names.length === 0 ? [] : [`${label}: ${names.slice(0, maxNames).join(', ')}${more}`];
+      return names.length === 0 ? [] : [`${label}: ${formatNames(names, maxNames)}`];
     })
     .join('; ') || 'none affected';

@@ -19,5 +19,5 @@ export const formatEnum = (value: string): string => value.toLowerCase().replace
 export const formatList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);
 
 /** Returns `w-1, w-2 and w-3`, or a count such as `12 nodes` if there are more than `max`. */
-export const formatNames = (items: readonly string[], noun: string, max = 3): string =>
+export const formatNamesOrCount = (items: readonly string[], noun: string, max = 3): string =>
   items.length > max ? plural(items.length, noun) : formatList(items);

@@ -2,7 +2,7 @@
 // variables. Unlike Docker's, the output reads back as the same stack.
 // https://github.com/docker/cli/blob/master/cli/compose/types/types.go
 import type { LoadedStack } from './load.ts';
-import { formatDuration } from './string-formats.ts';
+import { formatGoDuration } from './string-formats.ts';
 import { compareUtf8 } from './value.ts';
 import { createYamlDocument, formatYamlDocument } from './write-yaml.ts';
 
@@ -38,7 +38,7 @@ const shouldPrint = (parent: string, key: string, value: unknown): boolean => {
 const toPrintedValue = (parent: string, key: string, value: unknown): unknown => {
   if (key.startsWith('x-') || value === null) return value;
   if (typeof value === 'number' && !userKeyedMappings.includes(parent)) {
-    if (durationKeys.includes(key)) return formatDuration(value);
+    if (durationKeys.includes(key)) return formatGoDuration(value);
     return key === 'memory' ? String(value) : value;
   }
   if (Array.isArray(value)) return value.map((item) => toPrintedValue(parent, '', item));

@@ -36,9 +36,9 @@ export const parseDuration = (text: string): number => {
 };
 
 /** Formats a duration as Go does: 1m30s. */
-export const formatDuration = (nanoseconds: number): string => {
+export const formatGoDuration = (nanoseconds: number): string => {
   if (nanoseconds === 0) return '0s';
-  if (nanoseconds < 0) return `-${formatDuration(-nanoseconds)}`;
+  if (nanoseconds < 0) return `-${formatGoDuration(-nanoseconds)}`;
   for (const [unit, size] of [
     ['ns', 1],
     ['µs', 1e3],

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { mayManageEnrolments } from '../../shared/enrolment-access.ts';
-import { formatNames } from '../../shared/wording.ts';
+import { formatNamesOrCount } from '../../shared/wording.ts';
 import { CliError, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
 import {
@@ -40,7 +40,7 @@ const columns: Column<EnrolmentsQuery['enrolments'][number]>[] = [
   [
     'HOSTS',
     ({ hosts }) =>
-      formatNames(
+      formatNamesOrCount(
         hosts.map(({ name }) => name),
         'host',
       ),

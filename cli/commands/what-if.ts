@@ -1,6 +1,7 @@
 // `skep cluster what-if`: shows what the loss of nodes would do, and changes nothing.
 
 import type { Command } from 'commander';
+import { formatNames } from '../../shared/format-names.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { describeQuorumAfter, summarizeHarm } from '../../shared/what-if-wording.ts';
@@ -18,20 +19,14 @@ type Options = { lose?: string[]; label?: string[]; limit?: number };
 const defaultLimit = 20;
 /** The ranking has no pages. */
 const maxLimit = 1_000;
-const maxListed = 10;
-
-const formatList = (items: readonly string[]): string =>
-  toSingleLine(
-    `${items.slice(0, maxListed).join(', ')}${items.length > maxListed ? ` and ${items.length - maxListed} more` : ''}`,
-  );
 
 const formatUnchecked = (unchecked: readonly string[]): string[] =>
-  unchecked.length === 0 ? [] : [`Not checked: ${formatList([...new Set(unchecked)])}`];
+  unchecked.length === 0 ? [] : [`Not checked: ${toSingleLine(formatNames([...new Set(unchecked)]))}`];
 
 const formatLoss = (result: NonNullable<WhatIfQuery['whatIf']>): string => {
   const { lostNodes, quorumAfter, services, unaffectedServices, unchecked, storedData = [] } = result;
   return [
-    `Without ${formatList(lostNodes.map(({ hostname }) => hostname))}:`,
+    `Without ${toSingleLine(formatNames(lostNodes.map(({ hostname }) => hostname)))}:`,
     describeQuorumAfter(quorumAfter),
     ...(services.length > 0 ? ['', formatServiceImpacts(services), ''] : []),
     `Unaffected services: ${unaffectedServices}`,

@@ -70,13 +70,15 @@ const formatLabelLines = (title: string, labels: readonly { key: string; value: 
 
 const formatPluginLines = (plugins: NodeFieldsFragment['plugins']): string[] => {
   const types = [...new Set(plugins.map(({ type }) => type))].sort();
-  const formatNames = (type: string): string =>
+  const formatPlugins = (type: string): string =>
     plugins
       .filter((plugin) => plugin.type === type)
       .map(({ name }) => name)
       .sort()
       .join(', ');
-  return types.length === 0 ? [] : ['Plugins:', ...types.map((type) => ` ${type}:\t\t${formatNames(type)}`)];
+  return types.length === 0
+    ? []
+    : ['Plugins:', ...types.map((type) => ` ${type}:\t\t${formatPlugins(type)}`)];
 };
 
 const formatChangeLine = (change: NodeChangeFieldsFragment): string => {

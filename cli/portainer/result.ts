@@ -1,4 +1,6 @@
 // What the import does with one stack.
+
+import { abbreviateList } from '../../shared/format-names.ts';
 import type { OperationFieldsFragment, StackStepFieldsFragment } from '../generated/documents.ts';
 import type { GitSource } from '../git/sources.ts';
 import { getCause } from '../output/format-finding.ts';
@@ -46,6 +48,5 @@ const describeStep = ({ action, kind, name, changes, note }: Step): string => {
 /** Names what a plan would change or restart, without values. Returns null if that is nothing. */
 export const describeChanges = (steps: readonly Step[]): string | null => {
   const changes = steps.filter(({ action, restarts }) => action !== 'KEEP' || restarts > 0).map(describeStep);
-  const more = changes.length > 3 ? [`and ${changes.length - 3} more`] : [];
-  return changes.length === 0 ? null : [...changes.slice(0, 3), ...more].join(', ');
+  return changes.length === 0 ? null : abbreviateList(changes, 3).join(', ');
 };

@@ -9,7 +9,7 @@ import type {
   ResourceAmounts,
   UpdateConfig,
 } from '../../shared/service-spec.ts';
-import { formatDuration } from '../../stack-file/string-formats.ts';
+import { formatGoDuration } from '../../stack-file/string-formats.ts';
 import { formatGoValue } from '../output/go-format.ts';
 import { formatTimeAgo } from '../output/print.ts';
 
@@ -36,9 +36,9 @@ const formatPolicy = (title: string, order: string, config?: UpdateConfig | null
     ? [
         `${title}:`,
         ` Parallelism:   ${config.Parallelism ?? 0}`,
-        row(' Delay', config.Delay, formatDuration),
+        row(' Delay', config.Delay, formatGoDuration),
         ` On failure:    ${config.FailureAction ?? ''}`,
-        row(' Monitoring Period', config.Monitor, formatDuration),
+        row(' Monitoring Period', config.Monitor, formatGoDuration),
         ` Max failure ratio: ${config.MaxFailureRatio ?? 0}`,
         row(` ${order} order`, config.Order),
       ]
@@ -156,10 +156,10 @@ export const formatPrettyService = (service: InspectedService, kind: string | un
       ]),
     ),
     ...section(' Healthcheck', [
-      row('  Interval', container?.Healthcheck?.Interval, formatDuration),
+      row('  Interval', container?.Healthcheck?.Interval, formatGoDuration),
       row('  Retries', container?.Healthcheck?.Retries),
-      row('  StartPeriod', container?.Healthcheck?.StartPeriod, formatDuration),
-      row('  Timeout', container?.Healthcheck?.Timeout, formatDuration),
+      row('  StartPeriod', container?.Healthcheck?.StartPeriod, formatGoDuration),
+      row('  Timeout', container?.Healthcheck?.Timeout, formatGoDuration),
       ...section(
         '  Tests',
         (container?.Healthcheck?.Test ?? []).map((text) => `   Test = ${text}`),

@@ -1,7 +1,7 @@
 // Formats the directions between hosts for messages.
 
+import { formatSortedNames } from '../../shared/format-names.ts';
 import { groupBy } from '../../shared/group-by.ts';
-import { formatSortedNames } from '../platform/format-names.ts';
 
 const maxGroups = 4;
 

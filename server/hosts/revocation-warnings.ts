@@ -1,9 +1,9 @@
 // The warnings about access that outlives the revocation of a host or an enrolment.
 
+import { formatNames } from '../../shared/format-names.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import type { Principals } from '../access/principals.ts';
 import type { Operation, Warning } from '../operations/operation.ts';
-import { formatNames } from '../platform/format-names.ts';
 import { mutationStep } from '../platform/next-step.ts';
 import { skep } from '../platform/steps/skep.ts';
 import type { Enrolments } from './enrolments.ts';

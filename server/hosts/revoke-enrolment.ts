@@ -2,13 +2,13 @@
 
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
+import { formatNames } from '../../shared/format-names.ts';
 import { redactText } from '../../shared/redact.ts';
 import { plural } from '../../shared/wording.ts';
 import { defineAction } from '../operations/action.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import type { Warning } from '../operations/operation.ts';
 import { Failure } from '../platform/failure.ts';
-import { formatNames } from '../platform/format-names.ts';
 import { nextStep, stepView } from '../platform/next-step.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
 import { remedies } from '../platform/remedies.ts';

@@ -1,9 +1,9 @@
 // Turns the predicted effect of an action on tasks into the impact and the warnings of its operation.
 
+import { formatNames } from '../../shared/format-names.ts';
 import { maxSubjects } from '../../shared/max-subjects.ts';
 import type { ServiceSpec } from '../../shared/service-spec.ts';
 import { type FindingDetails, formatSubject, type Subject, serviceSubject } from '../platform/finding.ts';
-import { formatNames } from '../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../platform/next-step.ts';
 import { skep } from '../platform/steps/skep.ts';
 import type { Impact, Warning } from './operation.ts';

@@ -1,7 +1,8 @@
 // Validates an operation and checks its guards.
+
+import { formatNames } from '../../shared/format-names.ts';
 import { catchFailure, Failure } from '../platform/failure.ts';
 import { mergeFindings } from '../platform/finding.ts';
-import { formatNames } from '../platform/format-names.ts';
 import { formatNextStep } from '../platform/next-step.ts';
 import type { Trace } from '../platform/trace.ts';
 import type { AnyAction, ValidationResult, ValidationWithEffect } from './action.ts';

@@ -1,4 +1,6 @@
 // The structured part of a warning, a failed guard or a failure. Clients lay it out, so that none has to parse a message.
+
+import { abbreviateList } from '../../shared/format-names.ts';
 import { maxSubjects } from '../../shared/max-subjects.ts';
 import { formatStepWithFlags, type NextStep, nameCluster } from './next-step.ts';
 
@@ -92,11 +94,8 @@ const removeDuplicates = <Item>(items: readonly Item[]): Item[] => [
   ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
 ];
 
-const mergeTitles = (all: readonly string[]): string => {
-  const titles = [...new Set(all)];
-  const rest = titles.length - maxMergedTitles;
-  return [...titles.slice(0, maxMergedTitles), ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ');
-};
+const mergeTitles = (all: readonly string[]): string =>
+  abbreviateList([...new Set(all)], maxMergedTitles).join('; ');
 
 /** The first steps of all findings come first, so that no step which gives up data precedes one that keeps it. */
 const mergeSteps = (lists: readonly (readonly NextStep[])[]): NextStep[] =>

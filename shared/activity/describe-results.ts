@@ -2,7 +2,7 @@
 
 import type { MutationName } from '../generated/mutations.ts';
 import { groupBy } from '../group-by.ts';
-import { formatEnum, formatList, formatNames, plural } from '../wording.ts';
+import { formatEnum, formatList, formatNamesOrCount, plural } from '../wording.ts';
 import { conjugate } from './conjugate.ts';
 import { type Description, describeChanges, formatLabel, mergeDrainSteps } from './describe-changes.ts';
 import { containsId, formatTargetNames, getInputText } from './phrase.ts';
@@ -19,7 +19,7 @@ type ResultRule = { values?: Describe<string>; success?: Describe<Description> }
 const maxBriefItems = 3;
 
 const listItems = (items: readonly string[], noun: string, verbosity: Verbosity): string =>
-  formatNames([...new Set(items)], noun, verbosity === 'brief' ? maxBriefItems : items.length);
+  formatNamesOrCount([...new Set(items)], noun, verbosity === 'brief' ? maxBriefItems : items.length);
 
 const listParts = (parts: readonly string[], verbosity: Verbosity): string =>
   (verbosity === 'brief' && parts.length > maxBriefItems
@@ -117,7 +117,8 @@ const describeRemoval: Describe<string> = (completed) => {
   const forgotten = toFieldChanges(completed).flatMap(({ field, old }) =>
     field === 'host' ? String(old) : [],
   );
-  const hosts = forgotten.length === completed.targets.length ? '' : `${formatNames(forgotten, 'name')} `;
+  const hosts =
+    forgotten.length === completed.targets.length ? '' : `${formatNamesOrCount(forgotten, 'name')} `;
   const forgot = `${forgotten.length === 1 ? 'host' : 'hosts'} ${hosts}forgotten`;
   return `removed from the swarm${forgotten.length > 0 ? `; ${forgot}` : ''}`;
 };

@@ -1,5 +1,5 @@
 // The building blocks of the tables of sentences: what a sentence is made from, and how names are put into it.
-import { formatEnum, formatNames } from '../wording.ts';
+import { formatEnum, formatNamesOrCount } from '../wording.ts';
 
 export type Target = {
   kind: string;
@@ -54,7 +54,7 @@ export const formatTargetNames = (targets: readonly Target[]): string => {
       .filter((target) => target.kind === kind)
       .map(({ id, name, isSuperseded }) => [id ?? name, isSuperseded ? formatOldNode(name) : name]),
   );
-  return formatNames([...distinct.values()], kind === 'API_KEY' ? 'key' : formatEnum(kind));
+  return formatNamesOrCount([...distinct.values()], kind === 'API_KEY' ? 'key' : formatEnum(kind));
 };
 
 /** `names` is inserted as it is, also if it has braces. */

@@ -1,4 +1,6 @@
 // Compares the findings of a spec with a caller's permissions or an agent's allow list.
+
+import { formatNames } from '../format-names.ts';
 import type { AccessFinding, AccessLevel } from './finding.ts';
 
 /** `mayControlEngine` implies `mayPrivileged`. Older servers and stored plans omit it. */
@@ -40,6 +42,5 @@ export function summarizeFindings(findings: readonly AccessFinding[]): string {
 
 function listDescriptions(findings: readonly AccessFinding[]): string {
   const descriptions = [...new Set(findings.map(({ description }) => description))];
-  const more = descriptions.length > maxListed ? ` and ${descriptions.length - maxListed} more` : '';
-  return `${descriptions.slice(0, maxListed).join(', ')}${more}`;
+  return formatNames(descriptions, maxListed);
 }

@@ -10,6 +10,7 @@ import {
 } from '../../../protocol/allow.ts';
 import { capabilityNames, listUnmetNeeds } from '../../../protocol/capabilities.ts';
 import { allowPresets } from '../../../shared/allow-presets.ts';
+import { joinNames } from '../../../shared/format-names.ts';
 import { toSingleLine } from '../../../shared/printable.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -77,8 +78,6 @@ const listMissingValues = (hosts: readonly Host[], needs: readonly string[]): st
     hosts.flatMap(({ report }) => toAllowValues(report?.allow ?? [], listUnmetNeeds(report, needs))),
   );
 
-const formatNames = (hosts: readonly Host[]): string => hosts.map(({ name }) => name).join(', ');
-
 /** Agents before 0.2.0 lack some commands, and their reports do not distinguish those from forbidden ones. */
 const mayBeTooOld = (report: Host['report'], needs: readonly string[]): boolean => {
   const knowsAllCommands = report?.capabilities !== undefined || report?.agentVersion === '0.2.0';
@@ -97,13 +96,13 @@ export const describeUnmetNeeds = (hosts: readonly Host[], needs: readonly strin
       ? [`${are} too old for this`]
       : []),
   ];
-  return `the ${subject} of ${formatNames(hosts)} ${obstacles.join(', or ')}`;
+  return `the ${subject} of ${joinNames(hosts)} ${obstacles.join(', or ')}`;
 };
 
 /** The install command adds to what a host allows, and also updates its agent. */
 const suggestInstallLine = (hosts: readonly Host[], values: readonly string[], lead = ''): NextStep =>
   nextStep(
-    `${lead}run this command and paste its output on ${formatNames(hosts)}`,
+    `${lead}run this command and paste its output on ${joinNames(hosts)}`,
     skep.addHosts({ hosts: hosts.length, allow: values.join(',') || null }),
   );
 

@@ -1,9 +1,9 @@
 // Turns blocked ports into as few findings as possible that explain what to open, where and for whom.
 
+import { formatNames } from '../../../shared/format-names.ts';
 import { groupBy } from '../../../shared/group-by.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { formatList } from '../../../shared/wording.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { gossipPort } from './pairs.ts';
 import type { ProbedLink, ProbeEnd } from './probe-ports.ts';
 import { aboutHost, blockingFinding, type ReadinessFinding, warningFinding } from './readiness.ts';
@@ -122,12 +122,11 @@ export const checkBlockedPorts = (
   const isolatedFindings = [...isolated].flatMap(([index, lacks]): ReadinessFinding[] => {
     const { name, address } = getNameAndAddress(index, false);
     const others = [...lacks].map((other) => ends[other]?.name ?? '');
-    const more = others.length - maxNamedSources;
     return [
       blockingFinding(
         ends[index]?.hostId ?? null,
         'NO_ROUTE',
-        `host ${name} (${address}) is cut off: it reaches none of ${others.slice(0, maxNamedSources).join(', ')}${more > 0 ? ` and ${more} more` : ''}, and they do not reach it`,
+        `host ${name} (${address}) is cut off: it reaches none of ${formatNames(others, maxNamedSources)}, and they do not reach it`,
         `check the network of host ${name}: cable, interface, address and routes`,
       ),
     ];
@@ -166,8 +165,10 @@ export const checkBlockedPorts = (
     if (!first) return [];
     const target = getNameAndAddress(first.to, first.isData);
     const sources = group.map(({ from }) => getNameAndAddress(from, first.isData));
-    const listed = sources.slice(0, maxNamedSources).map(({ name, address }) => `${name} (${address})`);
-    const more = sources.length - listed.length;
+    const listed = formatNames(
+      sources.map(({ name, address }) => `${name} (${address})`),
+      maxNamedSources,
+    );
     const port = `${first.port}/${first.protocol}`;
     const isOwnFirewall = first.sendFailure === 'OWN_FIREWALL';
     const isNoRoute = hasNoRoute(first);
@@ -178,7 +179,7 @@ export const checkBlockedPorts = (
         // A host can join without the data path, but its overlay networks do not work.
         severity: first.isData && !group.some(isBetweenMembers) ? ('WARNS' as const) : ('BLOCKS' as const),
         code: isNoRoute ? 'NO_ROUTE' : 'PORT_BLOCKED',
-        message: `${port} of host ${target.name} (${target.address}) is ${first.result} from ${listed.join(', ')}${more > 0 ? ` and ${more} more` : ''}: ${first.detail ?? 'refused'}; ${describePortUse(first)}`,
+        message: `${port} of host ${target.name} (${target.address}) is ${first.result} from ${listed}: ${first.detail ?? 'refused'}; ${describePortUse(first)}`,
         hostId: isOwnFirewall || isNoRoute ? null : (ends[first.to]?.hostId ?? null),
         remedy: isOwnFirewall
           ? `allow outgoing traffic to ${port} of ${target.address} on ${names}`
@@ -208,15 +209,13 @@ export const checkUntestedPorts = (
     if (!end) return [];
     const ports = [...new Set(group.map(({ port }) => `${port}/tcp`))].join(' and ');
     const sources = [...new Set(group.map(({ from }) => ends[from]?.name ?? ''))];
-    const listed = sources.slice(0, maxNamedSources).join(', ');
-    const more = sources.length - maxNamedSources;
     return warningFinding(
       end.hostId,
       'NOT_TESTED',
       aboutHost(
         end.name,
         (subject) =>
-          `${ports} of ${subject} could not be tested from ${listed}${more > 0 ? ` and ${more} more` : ''}: ${first.detail ?? 'reason unknown'}`,
+          `${ports} of ${subject} could not be tested from ${formatNames(sources, maxNamedSources)}: ${first.detail ?? 'reason unknown'}`,
       ),
       'check these ports yourself before the host joins',
     );

@@ -70,7 +70,7 @@ const checkEngine = ({ id, name, engineVersion }: ReadyHost): ReadinessFinding[]
 export type ClockReading = Pick<ReadyHost, 'id' | 'name' | 'clockAheadMs'>;
 
 /** Formats as `1.5 s` or `2.0 h`. */
-const formatDuration = (ms: number): string =>
+const formatClockOffset = (ms: number): string =>
   Math.abs(ms) < clockBlockMs
     ? `${(Math.abs(ms) / 1_000).toFixed(1)} s`
     : `${(Math.abs(ms) / 3_600_000).toFixed(1)} h`;
@@ -118,7 +118,7 @@ export const checkClocks = (
         ...aboutHost(
           name,
           (subject) =>
-            `the clock of ${subject} is ${formatDuration(aheadMs)} ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s; ${effect}`,
+            `the clock of ${subject} is ${formatClockOffset(aheadMs)} ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s; ${effect}`,
         ),
         hostId: id,
         remedy: 'synchronise the clock with a time server (NTP)',

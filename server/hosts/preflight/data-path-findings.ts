@@ -1,8 +1,8 @@
 // Turns the results of data path tests into the links and findings of a preflight.
 
+import { formatSortedNames } from '../../../shared/format-names.ts';
 import { groupBy } from '../../../shared/group-by.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
-import { formatSortedNames } from '../../platform/format-names.ts';
 import { buildAllowHint, describeUnmetNeeds } from '../agents/allow-hint.ts';
 import { formatDirections } from '../format-directions.ts';
 import {

@@ -1,6 +1,7 @@
 // Tests whether a node accepts connections at the ports that services publish on it.
 import { randomBytes } from 'node:crypto';
 import type { ProbeOutcome } from '../../../protocol/results/probes.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { listCandidateAddresses } from '../addresses.ts';
 import type { HostDeps } from '../deps.ts';
@@ -20,9 +21,8 @@ const commandTimeoutMs = 6_000;
 const maxNamedPorts = 5;
 
 export const formatPublishedPorts = (ports: readonly PublishedPort[]): string => {
-  const names = ports.slice(0, maxNamedPorts).map(({ port, serviceName }) => `${port} (${serviceName})`);
-  const rest = ports.length > maxNamedPorts ? ` and ${ports.length - maxNamedPorts} more` : '';
-  return `${ports.length === 1 ? 'port' : 'ports'} ${names.join(', ')}${rest}`;
+  const names = ports.map(({ port, serviceName }) => `${port} (${serviceName})`);
+  return `${ports.length === 1 ? 'port' : 'ports'} ${formatNames(names, maxNamedPorts)}`;
 };
 
 export const canSendProbes = ({ agentConnections }: PortProbeDeps, { id, report }: Host): boolean =>

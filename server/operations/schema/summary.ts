@@ -1,5 +1,6 @@
 // The sentence of an operation.
 import { type DescribedRecord, describeRecord } from '../../../shared/activity/describe-record.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import { isObject } from '../../../shared/json.ts';
 import { redact } from '../../../shared/redact.ts';
 import { completeRecord, SummaryPartsRef, summaryDescription } from '../../audit/schema/summary.ts';
@@ -9,7 +10,6 @@ import { viewFinding } from '../../graphql/finding-view.ts';
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
 import type { Subject } from '../../platform/finding.ts';
 import { formatSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import type { Operation, Warning } from '../operation.ts';
 import { OperationRef } from './operation.ts';
 

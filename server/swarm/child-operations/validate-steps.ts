@@ -1,6 +1,7 @@
 // Validates planned child operations by a dry run of each step that does not depend on an earlier one.
 
 import { describeAction } from '../../../shared/activity/verbs.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import { mutations } from '../../../shared/generated/mutations.ts';
 import type { Permission } from '../../../shared/permissions.ts';
 import { toSingleLine } from '../../../shared/printable.ts';
@@ -12,7 +13,6 @@ import type { Operations } from '../../operations/operations.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { pickFindingDetails } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { type RefusalDeps, toAccessRefusal } from '../clusters/object-rules/access-refusal.ts';
 import { checkAccess } from '../clusters/object-rules/host-access.ts';
 import type { PlannedStep, StepPlan } from './step.ts';

@@ -1,4 +1,6 @@
 // Waits until the services of a drained node are as complete as before, and explains those that are not.
+
+import { abbreviateList } from '../../../shared/format-names.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
@@ -52,11 +54,10 @@ export const extendAfterRestart = ({ clock, resumed }: Run, deadline: Date): Dat
 
 export const formatShortfalls = (shortfalls: readonly Shortfall[]): string => {
   const sorted = shortfalls.toSorted((a, b) => Number(b.hasFailed) - Number(a.hasFailed));
-  const more = sorted.length - maxNamedServices;
-  return [
-    ...sorted.slice(0, maxNamedServices).map(({ text }) => text),
-    ...(more > 0 ? [`and ${more} more`] : []),
-  ].join('; ');
+  return abbreviateList(
+    sorted.map(({ text }) => text),
+    maxNamedServices,
+  ).join('; ');
 };
 
 /** Returns the tasks of each slot that are newer than its last task on the node, newest first. */

@@ -1,8 +1,8 @@
 // Finds the services that their pins would keep waiting for nodes which leave the cluster.
 
+import { formatNames } from '../../../shared/format-names.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type FindingDetails, serviceSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { mutationStep, type NextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';

@@ -1,9 +1,9 @@
 // Names the data and the waiting services that depend on nodes which leave the cluster.
 
+import { formatNames } from '../../../shared/format-names.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getNames, listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
 import { nodeSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep, stepView, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster } from '../clusters/cluster.ts';

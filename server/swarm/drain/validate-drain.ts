@@ -1,11 +1,11 @@
 // Validates a plain or graceful drain: its impact, its warnings, and the guards of a graceful one.
 
+import { formatNames } from '../../../shared/format-names.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { listSubjects, type TaskEffect } from '../../operations/task-effect.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { serviceSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { isGlobal } from '../nodes/impact/state.ts';
 import { previewRoll } from '../nodes/preview.ts';
 import { isJob } from '../services/rollout/rollout-status.ts';

@@ -3,6 +3,7 @@
 
 import { capabilities, listUnmetNeeds } from '../../../protocol/capabilities.ts';
 import type { TaskContainer } from '../../../protocol/results/workload.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import { plural } from '../../../shared/wording.ts';
 import type { Commands } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -11,7 +12,6 @@ import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure, remedyFromSteps } from '../../platform/failure.ts';
 import { hostSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { formatKillTasks, formatStopNodeTasks } from '../tasks/container-commands.ts';

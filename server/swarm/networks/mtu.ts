@@ -1,10 +1,11 @@
 // Compares the size of the packets that overlay networks send between hosts with the MTUs of the hosts.
+
+import { formatSortedNames } from '../../../shared/format-names.ts';
 import { isObject } from '../../../shared/json.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defaultOverlayMtu, mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import { formatSortedNames } from '../../platform/format-names.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 
 const getMtu = (options: unknown): number =>

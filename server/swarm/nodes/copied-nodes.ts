@@ -1,6 +1,7 @@
 // Describes a node that several machines run after one was copied, and refuses changes to it. Skep cannot know which
 // machine is the original, so it shows the facts and offers a step for each answer.
 
+import { formatNames } from '../../../shared/format-names.ts';
 import { listCandidateAddresses, stripPort } from '../../hosts/addresses.ts';
 import { isServingManager, listCopies } from '../../hosts/copies.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -9,7 +10,6 @@ import type { Operation } from '../../operations/operation.ts';
 import type { Rule } from '../../operations/rules.ts';
 import { Failure } from '../../platform/failure.ts';
 import { hostSubject, type Subject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { formatNextStep, mutationStep, type NextStep, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';

@@ -1,6 +1,7 @@
 // Waits for a node in drain to become empty, by polling its tasks until all of them have ended.
 
 import type { Clock } from '../../../shared/clock.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
@@ -51,7 +52,7 @@ const formatTasks = async (
     const service = serviceId === null ? 'a task' : (services.get(serviceId) ?? serviceId);
     return `${service}${slot ? `.${slot}` : ''} (${id}, ${state})`;
   });
-  return `${named.join(', ')}${tasks.length > named.length ? ` and ${tasks.length - named.length} more` : ''}`;
+  return formatNames(named, maxNamedTasks, tasks.length);
 };
 
 /** Swarm moves a delayed task only when its delay is over, which can take days. It runs nothing until then. */

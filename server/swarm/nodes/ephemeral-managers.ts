@@ -1,9 +1,10 @@
 // Warns about the promotion of machines that are expected to vanish.
+
+import { formatNames } from '../../../shared/format-names.ts';
 import { maxSubjects } from '../../../shared/max-subjects.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { nodeSubject, withMessage } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 

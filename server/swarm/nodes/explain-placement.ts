@@ -1,9 +1,9 @@
 // Explains why no node, or only some nodes, can run a task: as one sentence with counts, and per node. All
 // functions are pure.
 
+import { formatNames } from '../../../shared/format-names.ts';
 import { getPinnedName } from '../../../shared/service-pins.ts';
 import { isTemporaryConstraint } from '../../../shared/temporary-changes.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { matchesConstraint } from '../tasks/constraints.ts';
 import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from '../tasks/placement.ts';
 import type { Cause } from '../tasks/task-cause.ts';
@@ -104,9 +104,8 @@ export const formatExclusionReasons = (placement: Placement, withNames = false):
   if (placement.pinned) return formatPin(placement);
   return groupByRefusal(placement)
     .map(({ refusal, names }) => {
-      const listed = names.slice(0, maxNamedNodes).join(', ');
-      const more = names.length > maxNamedNodes ? ` and ${names.length - maxNamedNodes} more` : '';
-      return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${withNames ? ` (${listed}${more})` : ''}`;
+      const listed = formatNames(names, maxNamedNodes);
+      return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${withNames ? ` (${listed})` : ''}`;
     })
     .join(', ');
 };

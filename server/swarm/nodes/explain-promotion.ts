@@ -1,9 +1,9 @@
 // Explains a promotion that does not finish: by the error of the node's engine, or by the versions of the engines.
 import type { Clock } from '../../../shared/clock.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import type { Host } from '../../hosts/host.ts';
 import { alwaysOffersAlpn } from '../../hosts/preflight/engine-faults.ts';
 import { Failure, remedyFromSteps } from '../../platform/failure.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster } from '../clusters/cluster.ts';

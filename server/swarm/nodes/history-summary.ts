@@ -5,9 +5,9 @@ import { maxJoinLabels } from '../../../shared/activity/join-labels.ts';
 import { formatOldNode } from '../../../shared/activity/phrase.ts';
 import { formatMember } from '../../../shared/activity/special-phrases.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import { getPinnedNameOfLabel, withoutPinLabels } from '../../../shared/service-pins.ts';
 import type { Change } from '../../platform/events/event.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import type { EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
 import type { ParentOperation } from './history-parent.ts';
 

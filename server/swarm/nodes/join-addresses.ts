@@ -4,6 +4,7 @@
 
 import * as z from 'zod';
 import { resultSchemas } from '../../../protocol/results.ts';
+import { formatNames } from '../../../shared/format-names.ts';
 import { hasEngineFault } from '../../hosts/preflight/engine-faults.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
@@ -114,8 +115,7 @@ export const warnAboutJoinAddresses = (
       .map(({ hostname }) => hostname)
       .sort();
     if (manager.managerStatus === null || others.length === 0) return [];
-    const more = others.length > maxNamedNodes ? ` and ${others.length - maxNamedNodes} more` : '';
-    const names = `${others.slice(0, maxNamedNodes).join(', ')}${more}`;
+    const names = formatNames(others, maxNamedNodes);
     return [
       {
         code: 'OTHERS_JOINED_BY_IT',

@@ -1,4 +1,7 @@
 // Finds out from the retained events who removed a label from nodes.
+
+import { formatNames } from '../../../shared/format-names.ts';
+import { formatTime } from '../../../shared/format-time.ts';
 import { withoutParentId } from '../../../shared/step-reason.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Database } from '../../platform/database/database.ts';
@@ -53,10 +56,8 @@ export const formatLabelLoss = (
   { nodes, at, by, reason }: LabelLoss,
   { key, value }: { key: string; value: string },
 ): string => {
-  const names = nodes.slice(0, 3).map(({ hostname }) => hostname);
-  const more = nodes.length > names.length ? ` and ${nodes.length - names.length} more` : '';
+  const names = nodes.map(({ hostname }) => hostname);
   const label = value === '' ? key : `${key}=${value}`;
-  const time = at.toISOString().replace('T', ' ').slice(0, 16);
-  const description = `removed ${label} from ${names.join(', ')}${more} at ${time} UTC`;
+  const description = `removed ${label} from ${formatNames(names, 3)} at ${formatTime(at)}`;
   return `${by ?? 'Someone'} ${description}${by === null ? ' without Skep' : reason ? `: ${reason}` : ''}`;
 };

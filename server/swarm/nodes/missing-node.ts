@@ -1,4 +1,6 @@
 // The failure for a reference that fits no node.
+
+import { formatTime } from '../../../shared/format-time.ts';
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure, remedyFromSteps } from '../../platform/failure.ts';
@@ -30,9 +32,9 @@ export const createMissingNodeFailure = (hosts: readonly Host[], search: Search)
   const removed = findRemovedNode(hosts, search);
   if (removed) {
     const { retiredAt, leftAt } = removed;
-    const time = (retiredAt ?? leftAt).toISOString().replace('T', ' ').slice(0, 16);
+    const time = formatTime(retiredAt ?? leftAt);
     return createFailure(
-      `no node ${ref}: it ${retiredAt ? 'was decommissioned' : 'left the cluster'} at ${time} UTC`,
+      `no node ${ref}: it ${retiredAt ? 'was decommissioned' : 'left the cluster'} at ${time}`,
       nextStep('See who removed it, and why', skep.showNodeHistory(ref)),
     );
   }

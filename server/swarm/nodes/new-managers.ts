@@ -1,11 +1,12 @@
 // Checks the machines that are about to become managers against the listed managers, which may be dead.
+
+import { formatNames } from '../../../shared/format-names.ts';
 import { findOnlyAddress, parseManagerPort, resolveHostAddress, stripPort } from '../../hosts/addresses.ts';
 import type { Host } from '../../hosts/host.ts';
 import { toReplaceCommand } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { nodeSubject, withMessage } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { isReachable, listMissingManagers, type Quorum } from '../clusters/health/quorum.ts';

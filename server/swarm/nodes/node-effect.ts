@@ -1,13 +1,13 @@
 // Predicts what a change of the labels, role, availability or membership of nodes does to their tasks.
 
 import { isDeepStrictEqual } from 'node:util';
+import { formatNames } from '../../../shared/format-names.ts';
 import type { ActionName, MutationRequest } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ServiceImpact } from '../../operations/service-impact.ts';
 import { listSubjects, noEffect, type TaskEffect } from '../../operations/task-effect.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import { serviceSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { createConstraintMatcher } from '../tasks/constraints.ts';
 import { isEligibleNode } from '../tasks/placement.ts';

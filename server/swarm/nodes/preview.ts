@@ -1,11 +1,11 @@
 // Previews the effect of a drain on running tasks, based on a new read, before anything is changed.
 
+import { formatNames } from '../../../shared/format-names.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { compareServiceImpacts, type ServiceImpact } from '../../operations/service-impact.ts';
 import type { TaskEffect } from '../../operations/task-effect.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { buildClusterModel, type ClusterModel } from './impact/cluster-model.ts';

@@ -1,8 +1,9 @@
 // Finds the services that wait for a node, and that a change of labels or roles leaves without any that matches.
+
+import { formatNames } from '../../../shared/format-names.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getNames, listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
 import { serviceSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { matchesAllConstraints } from '../tasks/constraints.ts';
 import type { ClusterModel } from './impact/cluster-model.ts';

@@ -1,12 +1,13 @@
 // Waits for the containers of a service without replicas to stop. Docker counts the service as scaled before that,
 // while a database may still write to its volume.
+
+import { formatNames } from '../../../shared/format-names.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, remedy } from '../../platform/failure.ts';
 import { withMessage } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { formatNextStep, nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';

@@ -1,8 +1,8 @@
 // Explains a full subnet, and how to move its services to a larger one. A subnet cannot be resized.
 
 import type { Network } from '../../../protocol/results/networks.ts';
+import { formatSortedNames } from '../../../shared/format-names.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
-import { formatSortedNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { chain } from '../../platform/steps/command.ts';
 import { skep } from '../../platform/steps/skep.ts';

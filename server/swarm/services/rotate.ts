@@ -122,7 +122,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
         ];
 
   const validate = async (plan: RotationPlan, operation: Operation): Promise<ValidationWithEffect> => {
-    const formatNames = (services: readonly { name: string }[]): string =>
+    const formatServices = (services: readonly { name: string }[]): string =>
       listServiceNames(deps, operation, services);
     const { clusterId, old, removeOld } = plan;
     const cluster = getWritableCluster(deps, clusterId);
@@ -135,7 +135,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
     if (removeOld && notUpdated.length > 0)
       throw new Failure(
         'IN_USE',
-        `${formatNames(notUpdated)} would still use ${old.name}, which you want to remove`,
+        `${formatServices(notUpdated)} would still use ${old.name}, which you want to remove`,
         'include these services, or keep the old version',
       );
     const services = (await deps.services.all(clusterId)).filter(({ id }) => moved.has(id));
@@ -143,7 +143,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
     if (nonFileUsers.length > 0)
       throw new Failure(
         'INVALID_ARGUMENT',
-        `${formatNames(nonFileUsers)} uses a ${singular} in another way than as a file`,
+        `${formatServices(nonFileUsers)} uses a ${singular} in another way than as a file`,
         'leave it out, and update it with Docker’s CLI',
       );
     // Older agents also count time zone binds as host access.
@@ -155,7 +155,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
         const read = await requireService(deps, clusterId, service.id, [service]);
         const findings = classifyStoredSpec(read.stored, true);
         const access = applyServiceApprovals(deps, operation.actor, { clusterId, read }, findings);
-        return { subject: formatNames([service]), needs: ['UpdateService'], ...access };
+        return { subject: formatServices([service]), needs: ['UpdateService'], ...access };
       }),
     );
     const needs = [createCommands[kind], ...(plan.services.length > 0 ? ['UpdateService'] : [])];
@@ -168,7 +168,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
     );
     Object.assign(plan, getApprovedAccess(updates.flatMap(({ findings = [] }) => findings)));
     plan.privileged = privilegedServices.map(({ id }) => id);
-    const message = `${formatNames(notUpdated)} is not updated and still uses ${old.name}`;
+    const message = `${formatServices(notUpdated)} is not updated and still uses ${old.name}`;
     const stacks = [...new Set(services.flatMap((service) => getStackName(service) ?? []))];
     const isUnused = moved.size + notUpdated.length === 0;
     return {

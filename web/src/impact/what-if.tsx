@@ -7,7 +7,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { TextField } from '../ui/field.tsx';
-import { formatNames, plural } from '../ui/format.ts';
+import { formatNamesOrCount, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
@@ -19,7 +19,7 @@ const refresh = { topics: [], pollSeconds: 30 } as const;
 
 const Unchecked = ({ items }: { items: readonly string[] }) =>
   items.length > 0 && (
-    <div className="warning">Not checked: {formatNames([...new Set(items)], 'item', 8)}.</div>
+    <div className="warning">Not checked: {formatNamesOrCount([...new Set(items)], 'item', 8)}.</div>
   );
 
 const Ranking = ({ cluster }: { cluster: string }) => {
@@ -74,7 +74,7 @@ const Loss = ({ cluster, refs }: { cluster: string; refs: readonly string[] }) =
   const hostnames = lostNodes.map(({ hostname }) => hostname);
   return (
     <>
-      <Section title={`Without ${formatNames(hostnames, 'node', 8)}`}>
+      <Section title={`Without ${formatNamesOrCount(hostnames, 'node', 8)}`}>
         <ErrorList errors={errors} onRetry={reload} />
         <p className={quorumAfter.tolerates < 0 ? 'warning bad' : undefined}>
           {describeQuorumAfter(quorumAfter)}

@@ -10,7 +10,7 @@ import { type ProblemSummary, useSituation } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { type CopySteps, findCopySteps } from '../problems/copy-steps.ts';
-import { formatNames } from '../ui/format.ts';
+import { formatNamesOrCount } from '../ui/format.ts';
 import { NextStepRow } from '../ui/next-steps.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
@@ -18,7 +18,7 @@ import { type Copies, type CopyPlace, findReturnMutation, listCopies } from './c
 import { CopyOption } from './copy-option.tsx';
 
 const formatHostnames = (places: readonly CopyPlace[]): string =>
-  formatNames([...new Set(places.map(({ hostname }) => hostname))], 'node');
+  formatNamesOrCount([...new Set(places.map(({ hostname }) => hostname))], 'node');
 
 /** The node names a copy, because the one that the service uses now can be the older one. */
 const formatCopy = (copies: Copies, copy: keyof Copies): string =>

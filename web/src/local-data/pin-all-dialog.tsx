@@ -5,7 +5,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { combineActions } from '../actions/combine-actions.ts';
 import { useLiveList, useRequest } from '../live/live.tsx';
-import { formatNames } from '../ui/format.ts';
+import { formatNamesOrCount } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 
 const nothingToPin = 'No service to pin.';
@@ -30,7 +30,7 @@ export const PinAllDialog = ({
   const names = unpinned.filter(({ skipReason }) => skipReason === null).map(({ name }) => name);
   const details = {
     title: 'Pin',
-    subject: names.length > 0 ? formatNames(names, 'service') : 'all services',
+    subject: names.length > 0 ? formatNamesOrCount(names, 'service') : 'all services',
     meaning: 'Keeps each service on the host with its data, also after a failure. No task restarts.',
   };
   const actions = names.map((service) =>

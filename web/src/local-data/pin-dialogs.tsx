@@ -9,7 +9,7 @@ import { useRequest } from '../live/live.tsx';
 import { formatPinnedHosts } from '../services/service-actions.ts';
 import { toServicePlace } from '../session/grants.ts';
 import { TextField } from '../ui/field.tsx';
-import { formatNames } from '../ui/format.ts';
+import { formatNamesOrCount } from '../ui/format.ts';
 import { type DataDialogProps, type ServiceDataRow, useServiceData } from './use-service-data.ts';
 
 const DataTable = ({ places }: { places: readonly ServiceDataRow[] }) => (
@@ -44,7 +44,7 @@ export const PinDialog = ({ service, onClose }: DataDialogProps) => {
     {
       title: 'Pin',
       subject: service.name,
-      meaning: `It runs only on ${hosts.length > 0 ? formatNames(hosts, 'host') : 'the hosts with its data'}, also after deployments and rollbacks. While such a host is away, its task waits.`,
+      meaning: `It runs only on ${hosts.length > 0 ? formatNamesOrCount(hosts, 'host') : 'the hosts with its data'}, also after deployments and rollbacks. While such a host is away, its task waits.`,
       places: [toServicePlace(service)],
     },
   );

@@ -1,7 +1,7 @@
 // Reads and describes the moves of volumes that a dry run has planned.
 import type { MovePartsFragment } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
-import { formatBytes, formatNames, formatTimeSpan } from '../ui/format.ts';
+import { formatBytes, formatNamesOrCount, formatTimeSpan } from '../ui/format.ts';
 
 export type PlannedMove = MovePartsFragment;
 
@@ -18,5 +18,5 @@ export const formatDowntime = ({ downtimeSeconds }: PlannedMove): string =>
 export const describeCopy = ({ volumes, target }: PlannedMove): string => {
   if (volumes.length === 0) return `Moves to ${target.hostname}, and has nothing to copy`;
   const names = volumes.map(({ name, bytes }) => `${name} (${formatBytes(bytes)})`);
-  return `Moves to ${target.hostname} with ${formatNames(names, 'volume', 5)}`;
+  return `Moves to ${target.hostname} with ${formatNamesOrCount(names, 'volume', 5)}`;
 };

@@ -1,7 +1,7 @@
 // A banner that leads to the running maintenance of a cluster.
 
 import { LinkButton } from '../ui/button.tsx';
-import { formatNames } from '../ui/format.ts';
+import { formatNamesOrCount as formatNames } from '../ui/format.ts';
 import { Banner } from '../ui/notice.tsx';
 import { getNodeProgress } from './node-progress.ts';
 import { useOpenMaintenances } from './use-open-maintenances.ts';

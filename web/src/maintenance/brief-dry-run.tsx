@@ -6,7 +6,7 @@ import type { RemedyProps } from '../actions/remedy-button.tsx';
 import { needsConsent } from '../actions/risks.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { FoldedFields } from '../ui/field.tsx';
-import { formatNames, plural } from '../ui/format.ts';
+import { formatNamesOrCount as formatNames, plural } from '../ui/format.ts';
 
 const fullDryRuns = new WeakMap<LiveOperation, LiveOperation>();
 

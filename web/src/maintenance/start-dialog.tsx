@@ -17,7 +17,7 @@ import type { ClusterSummary } from '../frame/situation.tsx';
 import { parseLabels } from '../hosts/join-options.ts';
 import { useLiveList, useLiveQuery, useRequest } from '../live/live.tsx';
 import { Checkbox, Choice, FoldedFields, TextField } from '../ui/field.tsx';
-import { formatNames, plural } from '../ui/format.ts';
+import { formatNamesOrCount as formatNames, plural } from '../ui/format.ts';
 import { CheckboxList, SelectField } from '../ui/list-fields.tsx';
 import { FoldedDryRun, withBriefDryRun } from './brief-dry-run.tsx';
 import { emptyLoadBalancerDraft, LoadBalancerFields, toLoadBalancerInput } from './load-balancer-fields.tsx';

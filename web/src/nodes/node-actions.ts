@@ -11,7 +11,7 @@ import {
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { formatNames, plural } from '../ui/format.ts';
+import { formatNamesOrCount, plural } from '../ui/format.ts';
 import type { NodeSummary } from './state.ts';
 
 export type NodeActionName =
@@ -58,7 +58,7 @@ export const nodeActions: Readonly<
 };
 
 export const formatNodeNames = (nodes: readonly Pick<NodeSummary, 'hostname'>[]): string =>
-  formatNames(
+  formatNamesOrCount(
     nodes.map(({ hostname }) => hostname),
     'node',
   );

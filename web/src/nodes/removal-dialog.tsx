@@ -7,7 +7,7 @@ import { ForgetDialog, LeaveDialog, RevokeDialog } from '../hosts/host-dialogs.t
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
-import { formatNames } from '../ui/format.ts';
+import { formatNamesOrCount } from '../ui/format.ts';
 import { getHosts, getNodes, type Machine } from './machine.ts';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 
@@ -73,7 +73,7 @@ export const RemovalDialog = ({
   const names = machines.map(({ name }) => name);
   return (
     <Dialog
-      title={`Remove ${formatNames(names, 'machine')}`}
+      title={`Remove ${formatNamesOrCount(names, 'machine')}`}
       text="Nothing changes yet. The next step shows the impact."
       onSubmit={() => selected && openDialog(selected.renderDialog)}
       onClose={onClose}

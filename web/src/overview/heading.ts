@@ -2,7 +2,7 @@
 
 import type { ClusterSummary, ProblemSummary } from '../frame/situation.tsx';
 import type { StackRow } from '../stacks/columns.tsx';
-import { formatNames, plural } from '../ui/format.ts';
+import { formatNamesOrCount, plural } from '../ui/format.ts';
 import { getUsageState } from '../ui/state.tsx';
 import type { Load } from './node-load.ts';
 
@@ -62,7 +62,7 @@ export const describeRest = (
   if (outage !== null) return hasProblems ? outage : 'The cause is not known yet';
   if (isHigh(load)) return `${load.resource} is at ${load.percent}% on ${load.hostname}`;
   const failed = listFailedStacks(stacks);
-  if (failed.length > 0) return `The last deployment of ${formatNames(failed, 'stack')} failed`;
+  if (failed.length > 0) return `The last deployment of ${formatNamesOrCount(failed, 'stack')} failed`;
   return hasProblems ? `Nothing else needs attention in ${cluster}` : `All nodes of ${cluster} are up`;
 };
 

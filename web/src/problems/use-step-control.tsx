@@ -1,6 +1,6 @@
 // Turns a step of a problem or finding into a control, which runs a mutation or opens a page or form.
 import { useLocation } from 'wouter';
-import { formatNames } from '../../../shared/wording.ts';
+import { formatNamesOrCount } from '../../../shared/wording.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
 import { useCanOpenPage } from '../frame/page-guard.tsx';
@@ -66,7 +66,8 @@ export const useStepControl = (
   if (action) {
     const names = leavingIds?.map((id) => hosts.find((host) => host.id === id)?.name ?? id);
     return {
-      title: names && !leavesSubject ? `Remove ${formatNames(names, 'host')} from the swarm` : action.title,
+      title:
+        names && !leavesSubject ? `Remove ${formatNamesOrCount(names, 'host')} from the swarm` : action.title,
       disabledReason: checkPermission(action.permission),
       onChoose: () =>
         openDialog((close) => (

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Checkbox, Field, FoldedFields, TextField } from '../ui/field.tsx';
-import { formatBytes, formatNames } from '../ui/format.ts';
+import { formatBytes, formatNamesOrCount } from '../ui/format.ts';
 import { CheckboxList } from '../ui/list-fields.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 import {
@@ -163,7 +163,7 @@ export const RotateSecretOrConfigDialog = ({
       <p className={users.length === 0 ? 'warning' : undefined}>
         {users.length === 0
           ? `No service uses ${target.name}, so none gets the new version.`
-          : `Restarts the tasks of ${formatNames(users, 'service', 10)}.`}
+          : `Restarts the tasks of ${formatNamesOrCount(users, 'service', 10)}.`}
       </p>
       <Checkbox
         label="Remove the old version afterwards"

@@ -6,7 +6,7 @@ import { formatFileKeys, toFileKey } from '../../../shared/activity/file-keys.ts
 import { type Change, toValueChanges } from '../../../shared/activity/value-changes.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
 import { SubjectList } from '../ui/failure-text.tsx';
-import { capitalize, formatEnum, formatNames, plural } from '../ui/format.ts';
+import { capitalize, formatEnum, formatNamesOrCount, plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
 import { NextStepRow } from '../ui/next-steps.tsx';
 import { ServerText } from '../ui/server-text.tsx';
@@ -142,7 +142,7 @@ const ClusterWarning = ({
     <div className="warning" data-code={code}>
       <ServerText
         label="Warning"
-        text={names.length > 0 ? `${title}: ${formatNames(names, 'service')}` : title}
+        text={names.length > 0 ? `${title}: ${formatNamesOrCount(names, 'service')}` : title}
       />
       <SubjectList subjects={subjects} clusterId={undefined} />
       {nextSteps.map((step) => (

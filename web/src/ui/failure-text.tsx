@@ -1,7 +1,7 @@
 // Shows a failure: its cause, one line for each subject, and what to do.
 
 import type { Finding, FindingSubject } from './finding.ts';
-import { formatNames } from './format.ts';
+import { formatNamesOrCount } from './format.ts';
 import { Hint } from './hint.tsx';
 import { NextStepRow } from './next-steps.tsx';
 import { ServerText } from './server-text.tsx';
@@ -44,7 +44,7 @@ export const FailureText = ({ failure, clusterId }: Props) => {
         <ServerText label="Error" text={cause} />
       </b>
       {lines.length > 0 && <p className="failure-details">{lines.join('\n')}</p>}
-      {failedNames.length > 0 && <p>Failed: {formatNames(failedNames, 'object', 8)}.</p>}
+      {failedNames.length > 0 && <p>Failed: {formatNamesOrCount(failedNames, 'object', 8)}.</p>}
       <SubjectList subjects={subjects} clusterId={clusterId} />
       {nextSteps.length === 0 && <Hint text={hint} />}
       {nextSteps.map((step) => (

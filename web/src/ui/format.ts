@@ -1,14 +1,14 @@
 // Formats numbers, times and enum values for display.
 
 import { scaleBytes } from '../../../shared/format-bytes.ts';
-import { capitalize, formatNames } from '../../../shared/wording.ts';
+import { capitalize, formatNamesOrCount } from '../../../shared/wording.ts';
 
 export { formatTimeSpan } from '../../../shared/time-span.ts';
-export { capitalize, formatEnum, formatList, formatNames, plural } from '../../../shared/wording.ts';
+export { capitalize, formatEnum, formatList, formatNamesOrCount, plural } from '../../../shared/wording.ts';
 
-/** Like `formatNames`, for objects that have a name. */
+/** Like `formatNamesOrCount`, for objects that have a name. */
 export const formatItemNames = (items: readonly { name: string }[], noun: string): string =>
-  formatNames(
+  formatNamesOrCount(
     items.map(({ name }) => name),
     noun,
   );

@@ -9,7 +9,7 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CommitSummary } from '../ui/commit.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { formatEnum, formatNames } from '../ui/format.ts';
+import { formatEnum, formatNamesOrCount } from '../ui/format.ts';
 import { Menu, type MenuItem } from '../ui/menu.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -49,7 +49,7 @@ const describeCause = (row: Row, { kind }: VersionSubject): string => {
 const describeNewImages = ({ images, previous }: Row): string => {
   const known = new Set(previous?.images.map(({ service, image }) => `${service} ${image}`));
   const added = images.filter(({ service, image }) => !known.has(`${service} ${image}`));
-  return formatNames(
+  return formatNamesOrCount(
     [...new Set(added.map(({ image }) => shortenDigest(image).replace(/.*\//, '')))],
     'image',
   );

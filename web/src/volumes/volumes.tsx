@@ -9,7 +9,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { NoSwarmPage } from '../overview/no-swarm.tsx';
 import { Button } from '../ui/button.tsx';
 import { type FilterGroup, useFilter } from '../ui/filter.tsx';
-import { formatBytes, formatNames } from '../ui/format.ts';
+import { formatBytes, formatNamesOrCount } from '../ui/format.ts';
 import { Banner, EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { Table } from '../ui/table.tsx';
@@ -33,7 +33,7 @@ const maxReasons = 3;
 
 const GapBanner = ({ what, gaps }: { what: string; gaps: readonly Gap[] }) => {
   if (gaps.length === 0) return null;
-  const names = formatNames(
+  const names = formatNamesOrCount(
     gaps.map(({ hostname }) => hostname),
     'node',
   );

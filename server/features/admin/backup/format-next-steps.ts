@@ -3,16 +3,16 @@ import { toSingleLine } from '../../../../shared/printable.ts';
 import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { PendingRevocations } from './pending-revocations.ts';
 
-const formatList = (heading: string, items: readonly string[]): string[] =>
+const formatBulletSection = (heading: string, items: readonly string[]): string[] =>
   items.length === 0 ? [] : [heading, ...items.map((item) => `  - ${toSingleLine(item)}`)];
 
 /** @param pending null if nothing is known. */
 export const formatRevocations = (data: string, pending: PendingRevocations | null): string[] => [
-  ...formatList(
+  ...formatBulletSection(
     'When the server starts, it repeats what was revoked, deleted or disabled after the backup. It will:',
     pending?.revocations.map(({ description }) => description) ?? [],
   ),
-  ...formatList(
+  ...formatBulletSection(
     'These were changed after the backup, and have their old values again. Review them:',
     pending?.changes ?? [],
   ),

@@ -2,6 +2,7 @@
 // stay, as with Docker.
 
 import * as z from 'zod';
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Action, Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
@@ -10,7 +11,6 @@ import type { Target, Warning } from '../../../operations/operation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { writesTargetServices } from '../../../operations/writes.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../../swarm/clusters/managers/query-manager.ts';

@@ -1,5 +1,7 @@
 // Plans an undo against the current state: which mutations restore what, what cannot be restored, and what
 // others have changed since.
+
+import { formatTime } from '../../../../shared/format-time.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
@@ -41,7 +43,7 @@ export const createUndoPlanner = ({ db, change, services, versions, pins, hosts 
     );
     if (!lastEvent) return 'it is not known who changed it';
     const author = lastEvent.operationId === null ? null : await findAuthor(lastEvent.operationId);
-    const time = `${lastEvent.at.toISOString().replace('T', ' ').slice(0, 16)} UTC`;
+    const time = formatTime(lastEvent.at);
     return author
       ? `${author.actor.name} changed it at ${time}${author.reason ? `: ${author.reason}` : ''}`
       : `someone changed it without Skep at ${time}`;

@@ -1,9 +1,9 @@
 // Checks that the hosts keep nothing of the old swarm that would conflict with the new services.
 import type { Network } from '../../../../protocol/results/networks.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Run } from '../../../operations/action.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { getWritableCluster } from '../../../swarm/clusters/find.ts';
 import { queryWithFailover } from '../../../swarm/clusters/managers/query-manager.ts';
 import type { RebuildContext } from './context.ts';

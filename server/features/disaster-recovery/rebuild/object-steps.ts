@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../../protocol/results/networks.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { getAtPath } from '../../../../shared/json.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { parseSwarmSettings } from '../../../swarm/clusters/settings.ts';
 import { getReferencedIds } from '../../deploy/stacks/references.ts';
 import { getFixedSettings } from '../recovery/fixed-settings.ts';

@@ -1,9 +1,9 @@
 // Decides on the pin or the constraints with which a service starts on the hosts that have its data. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { isSchedulable } from '../../../swarm/nodes/impact/cluster-model.ts';
 import {
   classifyMounts,

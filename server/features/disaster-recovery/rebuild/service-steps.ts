@@ -1,9 +1,10 @@
 // Plans the services of the new cluster.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import { createNetworkNameResolver } from '../../deploy/stacks/stack-state.ts';

@@ -1,5 +1,6 @@
 // Checks a rebuild before its first change. The old tasks still run then, so secrets and data can still be rescued.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { toSingleLine } from '../../../../shared/printable.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { ValidationResult } from '../../../operations/action.ts';
@@ -8,7 +9,6 @@ import { type Guard, guardNames, type Operation, type Warning } from '../../../o
 import { isProtectionGuard, mergeGuards } from '../../../operations/validation.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure, type FailureInfo, toFailureInfo } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { remedies } from '../../../platform/remedies.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { getClusterRemedy } from '../../../swarm/clusters/health/advice.ts';

@@ -1,10 +1,10 @@
 // Lists the steps that lead to `skep cluster rebuild`.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep, type SkepCommand } from '../../../platform/next-step.ts';
 import { chain, withFlags } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';

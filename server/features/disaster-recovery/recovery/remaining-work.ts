@@ -1,10 +1,10 @@
 // Describes what is left to do after a rebuild, with one step for each stack, service or setting.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import {
   mutationStep,
   type NextStep,

@@ -1,6 +1,7 @@
 // Finds the nodes that have a label.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 

@@ -2,13 +2,13 @@
 
 import { engineControlGrant } from '../../../../protocol/allow.ts';
 import { fullAccessNotice } from '../../../../shared/allow-presets.ts';
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { wholeCluster } from '../../../../shared/grants.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { classifyService, listSpecNetworks } from '../../../../shared/spec-policy/classify.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatSortedNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';

@@ -1,10 +1,10 @@
 // Names the services whose data a new line puts at risk, because nothing keeps them off its nodes.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
 import type { JoinLineSettings } from '../../../hosts/join-lines.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';

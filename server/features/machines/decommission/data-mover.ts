@@ -1,6 +1,7 @@
 // Takes the data off the nodes of a decommission: pauses them, and runs each move as a child operation.
 
 import { isDeepStrictEqual } from 'node:util';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { toSingleLine } from '../../../../shared/printable.ts';
 import type { Run } from '../../../operations/action.ts';
 import { wasCancelledWithParent } from '../../../operations/child.ts';
@@ -8,7 +9,6 @@ import type { Operation } from '../../../operations/operation.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { catchFailure, extendFailure, Failure, toFailureInfo } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { removeAffinities } from '../../../swarm/drain/affinities.ts';
 import type { DataMover } from '../../../swarm/drain/data-mover.ts';
 import type { DrainDeps } from '../../../swarm/drain/drain-plan.ts';

@@ -1,11 +1,11 @@
 // The refusal of a decommission that would leave data behind which its caller has not named.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { maxSubjects } from '../../../../shared/max-subjects.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { formatSubject, serviceSubject } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import {
   formatNextStep,
   mutationStep,

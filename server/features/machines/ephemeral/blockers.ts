@@ -1,11 +1,12 @@
 // The reasons for which Skep does not remove an ephemeral host, neither when it vanishes nor when it asks to leave.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { getLineNodeId } from '../../../hosts/auto-join.ts';
 import { getHostNodeId, type Host } from '../../../hosts/host.ts';
 import type { JoinLines } from '../../../hosts/join-lines.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import type { FailureCode } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import type { DrainGuards } from '../../../swarm/nodes/drain-guards.ts';

@@ -1,4 +1,6 @@
 // Describes the differences from a fleet document for a message.
+
+import { abbreviateList } from '../../../../shared/format-names.ts';
 import type { Difference } from './fleet-plan.ts';
 
 const formatValue = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
@@ -7,10 +9,5 @@ const describeDifference = ({ kind, name, path, declared, actual }: Difference):
 
 const maxDescribed = 10;
 /** Describes the first ten differences and counts the rest. */
-export const describeDifferences = (differences: readonly Difference[]): string => {
-  const remaining = differences.length - maxDescribed;
-  return (
-    differences.slice(0, maxDescribed).map(describeDifference).join('; ') +
-    (remaining > 0 ? `; and ${remaining} more` : '')
-  );
-};
+export const describeDifferences = (differences: readonly Difference[]): string =>
+  abbreviateList(differences.map(describeDifference), maxDescribed).join('; ');

@@ -1,8 +1,8 @@
 // Combines the steps that make the same change of labels, so that one mutation serves all their nodes. A plan still
 // shows one step for each node.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { maxNodesPerMutation } from '../../../swarm/nodes/plan.ts';
 import type { FleetStep } from './fleet-plan.ts';
 

@@ -1,12 +1,12 @@
 // Warns about the declared hosts that an apply leaves as they are, because their machines do not answer, were copied,
 // or came from an install command that joins.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { maxSubjects } from '../../../../shared/max-subjects.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { hostSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, nextStep, stepView } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Difference, FleetPlan, SkippedLineHost } from './fleet-plan.ts';

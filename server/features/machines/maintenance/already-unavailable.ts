@@ -1,8 +1,8 @@
 // Warns about the nodes of a maintenance that take no tasks before it starts.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { nodeSubject } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';

@@ -1,8 +1,8 @@
 // Fails a node's maintenance if a service has run away from the local data that the plan has recorded for it.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Run } from '../../../operations/action.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { wayBackHint } from '../../../swarm/drain/affinities.ts';
 import { formatLocalData } from '../../../swarm/nodes/impact/local-data.ts';

@@ -1,9 +1,9 @@
 // Waits for another boot id of a node's host. Unlike `RESTART`, neither an absence nor a restart of the engine counts.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Run } from '../../../operations/action.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { createNotBackFailure } from './await-recovery.ts';
 import type { MaintenanceDeps } from './deps.ts';

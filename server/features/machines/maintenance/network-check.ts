@@ -1,5 +1,7 @@
 // Tests the overlay network around one node of a maintenance. The results are compared with those before its drain, so
 // that a fault which was already there holds nothing up.
+
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { formatDirections } from '../../../hosts/format-directions.ts';
 import {
   type CheckedDataPath,
@@ -9,7 +11,6 @@ import {
 import { formatOverlayPorts } from '../../../hosts/preflight/pairs.ts';
 import type { Run } from '../../../operations/action.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
-import { formatSortedNames } from '../../../platform/format-names.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { readOverlayMtu } from '../../../swarm/networks/mtu.ts';
 import { listAttachedNetworks } from '../../../swarm/overlay/attachments.ts';

@@ -1,8 +1,8 @@
 // Warns if a maintenance is started twice, as by two runs of one script. Both then take their turns on the same nodes.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { MaintenanceDeps } from './deps.ts';

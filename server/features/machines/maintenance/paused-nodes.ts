@@ -1,10 +1,10 @@
 // Finds the services that a maintenance would leave down. A paused node is paused again afterwards, so a task that waits
 // for it does not start.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { ValidationResult } from '../../../operations/action.ts';
 import { listSubjects } from '../../../operations/task-effect.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { MovesRequest } from '../../../swarm/drain/plan-moves.ts';

@@ -1,12 +1,12 @@
 // The warnings of a replacement: what does not pass to the new machine.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { toReplaceCommand } from '../../../hosts/host-reference.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { listSubjects, suggestPlacement, warnIfAny } from '../../../operations/task-effect.ts';
 import { hostSubject, serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';

@@ -1,4 +1,6 @@
 // The content of a notification, independent of the service that receives it.
+
+import { formatTime } from '../../../../shared/format-time.ts';
 import { formatNextStep, type NextStep } from '../../../platform/next-step.ts';
 import type { Problem, Symptom } from '../problems/problem.ts';
 
@@ -45,8 +47,6 @@ export const truncate = (
   }
   return `${result}…`;
 };
-
-const formatTime = (time: Date): string => `${time.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 export const getConsoleLink = (notification: Notification, consoleUrl: string): string => {
   if (notification.type === 'webhook.test') return `${consoleUrl}/settings/notifications`;

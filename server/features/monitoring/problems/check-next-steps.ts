@@ -2,6 +2,7 @@
 // data behind says so, and a promotion avoids it.
 
 import { requiresConfirmation } from '../../../../shared/confirmation.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { getLineNodeId } from '../../../hosts/auto-join.ts';
 import { hasJoinedAnotherNode } from '../../../hosts/host.ts';
 import type { MutationRequest } from '../../../operations/mutation.ts';
@@ -10,7 +11,6 @@ import { getFateRank } from '../../../operations/service-impact.ts';
 import { getNames, withEffectWarnings } from '../../../operations/task-effect.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { formatSubject } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';

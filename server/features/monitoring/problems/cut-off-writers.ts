@@ -1,7 +1,7 @@
 // Names the tasks on a cut-off node that write to shared storage, as their replacements do.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import { findContestedMount } from '../../../swarm/services/data/old-task-reader.ts';

@@ -1,6 +1,7 @@
 // Detects tasks that keep data in an anonymous volume, such as one that their image declares.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import {

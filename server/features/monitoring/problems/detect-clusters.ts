@@ -1,8 +1,8 @@
 // Detects problems of a cluster as a whole: its managers, its certificates and its fleet document.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { isRetiredAndOffline } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { type Cluster, getClusterQuorum, getClusterState } from '../../../swarm/clusters/cluster.ts';

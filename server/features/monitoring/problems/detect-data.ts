@@ -1,8 +1,8 @@
 // Detects tasks that run on another node than the one with their data.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
 import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep, stepView, viewStep } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';

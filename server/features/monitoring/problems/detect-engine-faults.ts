@@ -1,8 +1,8 @@
 // Detects known faults of a cluster's engines. They share one note, because distributions backport fixes without
 // changing the version. Only versions that cannot work together get a warning.
 import type { Network } from '../../../../protocol/results/networks.ts';
+import { abbreviateList, formatNames, formatSortedNames } from '../../../../shared/format-names.ts';
 import { engineFaults, hasEngineFault, listEngineFaults } from '../../../hosts/preflight/engine-faults.ts';
-import { formatNames, formatSortedNames } from '../../../platform/format-names.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
@@ -52,15 +52,17 @@ const detectKnownFaults = (cluster: EngineCluster, usesEncryption: boolean): Det
     .flatMap(({ affected }) => affected.map(([, version]) => version))
     .sort(compareVersions)
     .at(-1);
-  const named = faults.slice(0, maxNamedFaults).map(({ message }) => message);
-  const others = faults.length > named.length ? `; and ${faults.length - named.length} more` : '';
+  const messages = abbreviateList(
+    faults.map(({ message }) => message),
+    maxNamedFaults,
+  );
   return [
     {
       ...createBase(cluster),
       kind: 'ENGINE_FAULTS',
       severity: 'NOTE',
       what: `${cluster.name} has engines with known faults`,
-      cause: `Docker fixed these after Engine ${formatNames(versions, maxNamedVersions)}: ${named.join('; ')}${others}. Your distribution may have backported the fixes`,
+      cause: `Docker fixed these after Engine ${formatNames(versions, maxNamedVersions)}: ${messages.join('; ')}. Your distribution may have backported the fixes`,
       next: viewStep(
         `Upgrade Docker Engine to ${fixedIn} or later, managers first. List the versions`,
         skep.listNodes(),

@@ -1,8 +1,9 @@
 // Detects a global service that runs on a replacement without the data that it had on the old machine. Its tasks have no
 // slots, so the inventory records no move for them.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { LikelyReplacement } from '../../../hosts/likely-replacements.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';

@@ -1,12 +1,12 @@
 // Detects the joins of install commands that keep failing, have left their node drained, or have ended with a warning.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { capitalize } from '../../../../shared/wording.ts';
 import { isStillMember, maxQuietFailures } from '../../../hosts/auto-join.ts';
 import { type AutoJoin, getHostClusterId, getHostNodeId, type Host } from '../../../hosts/host.ts';
 import { toHostReference, toReplaceCommand } from '../../../hosts/host-reference.ts';
 import { findSubnetOverlaps } from '../../../hosts/preflight/address-pool.ts';
 import { checkRootless } from '../../../hosts/preflight/check-hosts.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, nextStep, stepView, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';

@@ -1,5 +1,6 @@
 // Detects what a drain or maintenance has left behind: a drained node, and temporary changes of services.
 
+import { formatTime } from '../../../../shared/format-time.ts';
 import { describeNodeChange } from '../../../../shared/node-change-verbs.ts';
 import {
   addTemporaryChange,
@@ -34,8 +35,7 @@ const activateStep = (text: string, cluster: Cluster, node: NodeObservation) =>
 
 const describeDrain = (change: NodeChangeEntry | null): string => {
   if (!change) return 'it takes no tasks. Skep did not see who drained it';
-  const time = change.at.toISOString().replace('T', ' ').slice(0, 16);
-  return `${describeNodeChange({ ...change, new: 'DRAIN' })} at ${time} UTC${change.reason ? `: ${change.reason}` : ''}`;
+  return `${describeNodeChange({ ...change, new: 'DRAIN' })} at ${formatTime(change.at)}${change.reason ? `: ${change.reason}` : ''}`;
 };
 
 /** Returns a detector that reads each node's history once per version of the node. */

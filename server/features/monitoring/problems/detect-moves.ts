@@ -1,6 +1,7 @@
 // Reports moves that run or could not finish, and explains what their stop and their pause do to other problems.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Operation } from '../../../operations/operation.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import {
   listActivatedNodeIds,
   mutationStep,

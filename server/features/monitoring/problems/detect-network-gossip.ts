@@ -1,8 +1,8 @@
 // Reports nodes that the managers see as ready, but whose engines do not know each other or each other's tasks.
 
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { formatOverlayPorts } from '../../../hosts/preflight/pairs.ts';
 import { findLostNodeAddress } from '../../../hosts/renames.ts';
-import { formatSortedNames } from '../../../platform/format-names.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { restartEngineStep } from '../../../swarm/clusters/health/node-remedies.ts';

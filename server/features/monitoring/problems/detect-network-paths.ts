@@ -1,9 +1,10 @@
 // Reports the paths between nodes on which the packets of overlay networks are lost.
+
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { DataPathFault } from '../../../hosts/preflight/data-path-faults.ts';
 import { mtuOption } from '../../../hosts/preflight/overlay-mtu.ts';
 import { formatOverlayPorts } from '../../../hosts/preflight/pairs.ts';
-import { formatSortedNames } from '../../../platform/format-names.ts';
 import { isPathUsed, type NetworkAssessment, type PathGroup } from '../../../swarm/overlay/assess-network.ts';
 import { type NetworkContext, summarizePaths } from './network-finding.ts';
 import type { DetectedProblem } from './problem.ts';

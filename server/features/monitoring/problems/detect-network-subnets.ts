@@ -1,6 +1,6 @@
 // Detects overlay networks whose subnets are full or nearly full.
 
-import { formatSortedNames } from '../../../platform/format-names.ts';
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { type AddressUsage, formatSubnets, isNearlyFull } from '../../../swarm/services/address-usage.ts';
 import {

@@ -1,7 +1,8 @@
 // Detects agents that are older than the server, and so lack its fixes. Each cluster gets one note.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { getHostClusterId, type Host, isRetiredAndOffline } from '../../../hosts/host.ts';
 import { allowsUpdate } from '../../../hosts/update-agents.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { compareVersions } from '../../../swarm/clusters/managers/suitable-managers.ts';

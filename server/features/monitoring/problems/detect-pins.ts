@@ -1,6 +1,7 @@
 // Detects pins that the swarm does not follow. Only a fully protected cluster repairs any, and only where the swarm shows
 // that the record is not outdated, as it may be after a restore.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin, isPinLabel, toPinConstraint, toPinLabel } from '../../../../shared/service-pins.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { hasLeftNode } from '../../../hosts/host.ts';
@@ -8,7 +9,6 @@ import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
 import type { Operation } from '../../../operations/operation.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NextStep } from '../../../platform/next-step.ts';
 import { mutationStep, nextStep } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';

@@ -1,6 +1,7 @@
 // Reports the nodes that reject tasks, and lists the problems of services under the fault of a node that causes them.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';

@@ -1,10 +1,10 @@
 // Detects a new host that seems to replace one that is gone, and a replacement that waits for its data.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { getHostClusterId, type Host } from '../../../hosts/host.ts';
 import { toReplaceCommand } from '../../../hosts/host-reference.ts';
 import { type LikelyReplacement, listLikelyReplacements } from '../../../hosts/likely-replacements.ts';
 import { formatSubject } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import {
   listActivatedNodeIds,
   mutationStep,

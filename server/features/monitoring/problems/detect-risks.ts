@@ -1,7 +1,7 @@
 // Detects what would make the next failure of a node an outage: replicas that share a node, and reservations
 // that fit nowhere else.
 import type { Clock } from '../../../../shared/clock.ts';
-import { formatNames } from '../../../platform/format-names.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { mutationStep, viewStep } from '../../../platform/next-step.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { skep } from '../../../platform/steps/skep.ts';

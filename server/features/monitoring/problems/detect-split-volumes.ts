@@ -1,8 +1,9 @@
 // Detects tasks that use a local volume, although the volume of that name is shared storage on another node. No task has
 // to move for that, so the inventory records no move.
+
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
-import { formatSortedNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { suggestDisposable } from '../../../swarm/nodes/impact/remedies.ts';

@@ -1,6 +1,6 @@
 // Detects tasks that run on the stale copy that a move left behind, or on what may be a copy made by hand.
 
-import { formatNames } from '../../../platform/format-names.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { mutationStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';

@@ -1,7 +1,8 @@
 // Detects the install commands that wait for a confirmation after a restore.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { plural } from '../../../../shared/wording.ts';
 import type { SuspendedEnrolment } from '../../../hosts/suspended-enrolments.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { DetectedProblem } from './problem.ts';

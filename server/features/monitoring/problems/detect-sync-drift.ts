@@ -1,5 +1,5 @@
 // Detects followed stacks that no longer run what their last sync deployed.
-import { formatNames } from '../../../platform/format-names.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { GitSource } from '../../deploy/git/follow/source.ts';
 import { listDifferenceWarnings, type StateWarning } from '../../deploy/git/follow/state-warnings.ts';
 import type { Repositories } from '../../deploy/git/repository/repository.ts';

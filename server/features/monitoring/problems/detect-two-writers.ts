@@ -1,7 +1,8 @@
 // Detects replicas that had a volume each, and share one since the data of a node was abandoned. Nothing else reports
 // them, because their service counts as at home wherever it runs.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { formatLocalData } from '../../../swarm/nodes/impact/local-data.ts';

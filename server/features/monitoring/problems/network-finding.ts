@@ -1,8 +1,9 @@
 // The parts that the problems of a cluster's overlay network have in common.
+
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { formatDirections } from '../../../hosts/format-directions.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Operation } from '../../../operations/operation.ts';
-import { formatSortedNames } from '../../../platform/format-names.ts';
 import { type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';

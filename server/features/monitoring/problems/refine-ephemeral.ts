@@ -1,10 +1,11 @@
 // An ephemeral host that vanishes is no problem. If Skep keeps it, its ordinary problems say why.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { plural } from '../../../../shared/wording.ts';
 import { getLineNodeId } from '../../../hosts/auto-join.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, viewStep, withCalls } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { agentDetectionMs } from '../../machines/ephemeral/absence.ts';

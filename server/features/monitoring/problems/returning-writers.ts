@@ -1,8 +1,8 @@
 // Warns of the pinned tasks on a node that is down. If that node returns without a restart of its engine, Docker starts
 // each replacement there while the old container still runs (2 to 3 seconds on 26.1). A paused node gets no replacement.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { formatNextStep, mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';

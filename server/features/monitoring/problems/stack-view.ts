@@ -1,8 +1,8 @@
 // Shows a problem to a caller whose grant is limited to stacks: without other stacks, and with steps that it can take.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { findWhomTeamsAsk, type GetHostAccessPermission, listCalls } from '../../../access/step-access.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { Explanation, Problem } from './problem.ts';
 

@@ -1,10 +1,11 @@
 // Describes remaining access in the warnings and failures of operations.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { maxSubjects } from '../../../../shared/max-subjects.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { plural } from '../../../../shared/wording.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { formatSubject, type Subject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NextStep } from '../../../platform/next-step.ts';
 import type { Holder } from './holder.ts';
 import type { AccessItem } from './item.ts';

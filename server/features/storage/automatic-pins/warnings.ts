@@ -1,10 +1,10 @@
 // The warnings that name the automatic pins of an operation, and the services that stay without a pin.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { getNames, listSubjects } from '../../../operations/task-effect.ts';
 import type { Subject } from '../../../platform/finding.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NextStep } from '../../../platform/next-step.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';

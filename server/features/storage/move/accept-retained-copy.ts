@@ -1,12 +1,12 @@
 // Lets acceptDataMove complete a failed move whose copy Skep has retained, for example because the source has died.
 // The copy may be incomplete or outdated, so accepting it needs the override LOCAL_DATA unless it was verified.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { AnyAction, Run, ValidationResult } from '../../../operations/action.ts';
 import type { Guard } from '../../../operations/operation.ts';
 import { mergeGuards } from '../../../operations/validation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { validateCopy } from '../../../swarm/services/data/accept-copy.ts';

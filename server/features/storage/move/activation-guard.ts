@@ -1,9 +1,9 @@
 // Guards the activation of a node on which a task could start on the unfinished copy of a move.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Guard } from '../../../operations/operation.ts';
 import type { Rule } from '../../../operations/rules.ts';
 import { nodeSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { MoveDeps } from './deps.ts';

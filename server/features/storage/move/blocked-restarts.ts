@@ -1,10 +1,11 @@
 // Names the services whose tasks Swarm could not replace while the nodes of a move are paused.
+
+import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { formatList } from '../../../../shared/wording.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { listSubjects } from '../../../operations/task-effect.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatSortedNames } from '../../../platform/format-names.ts';
 import { type ImpactService, isGlobal } from '../../../swarm/nodes/impact/state.ts';
 import { computeCapacities, findRefusals, type PlacedTask } from '../../../swarm/tasks/placement.ts';
 import type { ClusterView } from './find-group.ts';

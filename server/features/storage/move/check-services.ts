@@ -1,9 +1,10 @@
 // Refuses the services that a move must not stop, start or separate from their data.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { listTemporaryChanges } from '../../../../shared/temporary-changes.ts';
 import { readOwnContainerId } from '../../../hosts/own-host.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { describeBlocker } from '../../../platform/remedies.ts';
 import { skep } from '../../../platform/steps/skep.ts';

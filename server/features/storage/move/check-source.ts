@@ -1,10 +1,10 @@
 // Decides which data of a group has to be copied, and refuses what Skep cannot copy.
 
 import type { VolumeDetails } from '../../../../protocol/results/volumes.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { allowsVolumes, assertAllowsVolumes } from '../../../hosts/agents/volume-access.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import {
   findLocalData,

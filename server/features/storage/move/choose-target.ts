@@ -2,13 +2,13 @@
 
 import { diskReserveBytes } from '../../../../protocol/volume-transfer.ts';
 import { formatBytes } from '../../../../shared/format-bytes.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { pinLabelValue, toPinLabel } from '../../../../shared/service-pins.ts';
 import { formatList } from '../../../../shared/wording.ts';
 import { allowsVolumes, assertAllowsVolumes } from '../../../hosts/agents/volume-access.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { catchFailure, Failure, remedyFromSteps } from '../../../platform/failure.ts';
 import { formatSubject, nodeSubject } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';

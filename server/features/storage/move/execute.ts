@@ -1,5 +1,6 @@
 // Executes a move: records it, copies the data, switches, and settles. README.md describes each step.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { toSingleLine } from '../../../../shared/printable.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
@@ -9,7 +10,6 @@ import { computeDeadline } from '../../../operations/wait.ts';
 import { failpoint } from '../../../platform/failpoints.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../../platform/failure.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { converge } from '../../../swarm/services/rollout/converge.ts';

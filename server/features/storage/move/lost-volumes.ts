@@ -1,7 +1,8 @@
 // Notices that a move has lost a volume. A prune can remove one after it has removed the holder.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { MoveDeps } from './deps.ts';
 import { getHome, type MoveRecord } from './store.ts';
 import { inspectVolumes } from './transfer/volume-commands.ts';

@@ -1,13 +1,13 @@
 // What a person has to know before a move: its downtime, what a copy loses, and what the pause endangers.
 
 import { formatBytes } from '../../../../shared/format-bytes.ts';
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { formatTimeSpan } from '../../../../shared/time-span.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { isSchedulable } from '../../../swarm/nodes/impact/cluster-model.ts';

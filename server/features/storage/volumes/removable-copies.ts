@@ -1,9 +1,10 @@
 // Finds the copies of a volume that are not the current one.
+
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure, remedy } from '../../../platform/failure.ts';
 import { withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { DataRecord } from '../../../swarm/services/data/inventory/record.ts';

@@ -1,6 +1,7 @@
 // Finds the way out for a cluster whose managers need attention: what is wrong, and the steps that end it. The
 // cluster's advice, its problem and the refusals of changes all print these steps.
 
+import { joinNames } from '../../../../shared/format-names.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { type Remedy, remedyFromSteps } from '../../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
@@ -40,7 +41,6 @@ const formatSteps = ({ steps, alternatives }: Advice): string[] =>
 
 export const formatAdvice = (advice: Advice): string => [advice.cause, ...formatSteps(advice)].join('. ');
 
-const formatNames = (list: readonly { name: string }[]): string => list.map(({ name }) => name).join(', ');
 const listUp = (managers: readonly ObservedManager[]): ObservedManager[] =>
   managers.filter(({ state }) => state === 'UP');
 
@@ -48,7 +48,7 @@ const formatUpCount = (managers: readonly ObservedManager[]): string => {
   const up = listUp(managers);
   return up.length === 0
     ? 'no manager responds'
-    : `${up.length} of ${managers.length} managers ${up.length === 1 ? 'is' : 'are'} up (${formatNames(up)})`;
+    : `${up.length} of ${managers.length} managers ${up.length === 1 ? 'is' : 'are'} up (${joinNames(up)})`;
 };
 
 type MissingManager = ObservedManager & NodeRemedy;
@@ -207,7 +207,7 @@ const adviseOnFormerManagers = (
     if (alternative) alternatives.push(alternative);
   }
   return {
-    cause: `old managers from before the recovery no longer work: ${formatNames(former)}`,
+    cause: `old managers from before the recovery no longer work: ${joinNames(former)}`,
     steps,
     alternatives,
   };
@@ -226,7 +226,7 @@ const adviseOnPendingManagers = (
   });
   const stopped = pending.filter(({ state }) => state === 'AGENT_AWAY' || state === 'ENGINE_DOWN');
   const caution = nextStep(
-    `If the swarm was recovered with --force-new-cluster, start only one of ${formatNames(stopped)} at a time, because two old managers can form a second swarm`,
+    `If the swarm was recovered with --force-new-cluster, start only one of ${joinNames(stopped)} at a time, because two old managers can form a second swarm`,
   );
   return {
     cause: `${pending.length === 1 ? 'a node has' : `${pending.length} nodes have`} the role of a manager, but no place in the raft group: ${formatReasons(explained)}`,

@@ -1,3 +1,4 @@
+import { abbreviateList } from '../../../../shared/format-names.ts';
 import type { ClusterPlace, Place } from '../../../../shared/grants.ts';
 import { toSingleLine } from '../../../../shared/printable.ts';
 import type { Actor } from '../../../audit/actor.ts';
@@ -43,10 +44,7 @@ export const toAccessRefusal = (
 ): Failure => {
   const { permissions, hostIds, needs } = mergeMissingAccess(denials);
   const joinLines = (lines: readonly string[]): string =>
-    [
-      ...lines.slice(0, maxLines).map(toSingleLine),
-      ...(lines.length > maxLines ? [`and ${lines.length - maxLines} more`] : []),
-    ].join('\n');
+    abbreviateList(lines, maxLines).map(toSingleLine).join('\n');
   const approveCommands = [
     ...new Set(denials.flatMap(({ missingAccess }) => missingAccess.approveCommand ?? [])),
   ];

@@ -1,6 +1,7 @@
 // Handles the leave of a host that shares its node with another host. Only its engine leaves: the node is neither
 // demoted nor awaited as Down, because the other host goes on running it.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { isServingManager } from '../../../hosts/copies.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Run } from '../../../operations/action.ts';
@@ -8,7 +9,6 @@ import type { Warning } from '../../../operations/operation.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { hostSubject, nodeSubject } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { remedies } from '../../../platform/remedies.ts';
 import { skep } from '../../../platform/steps/skep.ts';

@@ -1,11 +1,11 @@
 // Finds what replacing tasks does to data besides leaving it: anonymous volumes are dropped, and two tasks may write
 // to one volume. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { AnonymousData, LocalData, ServiceImpact } from '../../../operations/service-impact.ts';
 import { warnAboutEach } from '../../../operations/task-effect.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { ClusterModel } from './cluster-model.ts';

@@ -1,7 +1,7 @@
 // Turns the simulated placement of a service's tasks into its fate. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { LocalData, ServiceFate, ServiceImpact } from '../../../operations/service-impact.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { listPinnedNodes } from '../../tasks/constraints.ts';
 import { computePlacement, explainUnschedulable } from '../explain-placement.ts';

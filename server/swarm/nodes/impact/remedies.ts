@@ -1,7 +1,7 @@
 // The next steps of warnings and guards about data and drains. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep, repeatStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { concurrentWritersLabel, disposableLabel } from './local-data.ts';

@@ -1,8 +1,8 @@
 // Predicts what creating, scaling, updating or removing services does to their tasks. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import {

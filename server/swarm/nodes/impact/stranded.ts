@@ -1,8 +1,8 @@
 // Finds the services whose tasks already wait for nodes that are down or drained. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
 /** Returns the services that have no task on a node, and can run only on these nodes. */

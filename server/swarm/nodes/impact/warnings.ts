@@ -1,5 +1,6 @@
 // Expresses an impact analysis as the effect of an operation, with advice. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import {
@@ -18,7 +19,6 @@ import {
   type Subject,
   serviceSubject,
 } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, repeatStep } from '../../../platform/next-step.ts';
 import { warnAboutDataRisks } from './data-risks.ts';
 import type { DrainOptions } from './displace.ts';

@@ -1,12 +1,12 @@
 // Plans and validates the acceptance of a copy of a service's data that was made by hand.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { ValidationResult } from '../../../operations/action.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { requireCluster } from '../../clusters/find.ts';

@@ -1,12 +1,12 @@
 // Finds the deployments and updates that a drain can break. Docker counts a new task that is stopped while it starts as
 // failed, and then pauses the update or rolls it back.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import type { Operations } from '../../../operations/operations.ts';
 import type { Rule } from '../../../operations/rules.ts';
 import { listSubjects } from '../../../operations/task-effect.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
-import { formatNames } from '../../../platform/format-names.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';

@@ -1,5 +1,6 @@
 // Judges the runs of periodic and one-time services during a change. Jobs have their own status. All functions are pure.
 
+import { formatNames } from '../../../../shared/format-names.ts';
 import { kindLabel } from '../../../../shared/kind-settings.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { hasCompleted, isDelayed, type Task } from '../../tasks/tasks.ts';
@@ -126,8 +127,7 @@ export const listRunWarnings = (converged: readonly ObservedRuns[]): Warning[] =
     const [first] = services;
     if (!first) return [];
     const names = services.map(({ name }) => name).sort();
-    const more = names.length > maxListedNames ? ` and ${names.length - maxListedNames} more` : '';
-    const message = format(`${names.slice(0, maxListedNames).join(', ')}${more}`);
+    const message = format(formatNames(names, maxListedNames));
     return [
       { code: code as keyof typeof messages, message, target: services.length === 1 ? first.id : null },
     ];

@@ -1,10 +1,10 @@
 // Finds what a refused sync waits for: a permission, an approval, or an object outside its stack.
 import { hash } from 'node:crypto';
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { shortenCommitId } from '../../../../../shared/git-wording.ts';
 import { quoteForShell, sh } from '../../../../../shared/shell-quote.ts';
 import { capitalize } from '../../../../../shared/wording.ts';
 import { Failure, type FailureCode, type FailureInfo, toFailureInfo } from '../../../../platform/failure.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import {
   formatNextStep,
   mutationStep,

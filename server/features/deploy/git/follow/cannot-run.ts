@@ -1,4 +1,6 @@
 // Decides whether Skep knows that the release of a sync cannot run. Such a sync waits, and stops nothing.
+
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { ServiceImpact } from '../../../../operations/service-impact.ts';
 import type { TaskEffect } from '../../../../operations/task-effect.ts';
 import { Failure, type FailureCode } from '../../../../platform/failure.ts';
@@ -8,7 +10,6 @@ import {
   type Subject,
   serviceSubject,
 } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import { formatExclusionReasons, type Placement } from '../../../../swarm/nodes/explain-placement.ts';

@@ -1,6 +1,7 @@
 // Finds a sync that succeeded, and whose release then crashed from its start. Nothing rolls that back by itself.
+
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { Failure, toFailureInfo } from '../../../../platform/failure.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { mutationStep } from '../../../../platform/next-step.ts';
 import type { Platform } from '../../../../platform/platform.ts';
 import { skep } from '../../../../platform/steps/skep.ts';

@@ -1,5 +1,6 @@
 // The rights of a source. Whoever decides what it deploys gains them, and so must have them already.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Permission } from '../../../../../shared/permissions.ts';
 import { sh } from '../../../../../shared/shell-quote.ts';
 import {
@@ -11,7 +12,6 @@ import {
 import type { Actor } from '../../../../audit/actor.ts';
 import { needsPermission } from '../../../../operations/needs-permission.ts';
 import { Failure } from '../../../../platform/failure.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { uuidv7 } from '../../../../platform/ids.ts';
 import { type Approval, describeResource, mayUseApproval } from '../../../../swarm/approvals/approval.ts';
 import type { ApprovalStore } from '../../../../swarm/approvals/store.ts';

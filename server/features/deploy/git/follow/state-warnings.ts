@@ -1,10 +1,10 @@
 // Says how a followed stack differs from git, or why Skep cannot tell. The texts name only the stack's own objects.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { maxSubjects } from '../../../../../shared/max-subjects.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import type { WarningCode } from '../../../../operations/warning-codes.ts';
 import { serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep, type SkepCommand } from '../../../../platform/next-step.ts';
 import { chain } from '../../../../platform/steps/command.ts';
 import { skep } from '../../../../platform/steps/skep.ts';

@@ -1,6 +1,7 @@
 // Predicts whether an automatic sync would wait. It runs unattended, so it waits where a user would get a warning.
+
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Warning } from '../../../../operations/operation.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 
 const dataWarningCodes: ReadonlySet<string> = new Set(['LOCAL_DATA', 'ANONYMOUS_DATA', 'TWO_WRITERS']);
 

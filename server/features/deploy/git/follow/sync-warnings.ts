@@ -2,6 +2,7 @@
 // the risks.
 
 import { requiresConfirmation } from '../../../../../shared/confirmation.ts';
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { flattenLines } from '../../../../../shared/printable.ts';
 import type { Actor } from '../../../../audit/actor.ts';
 import type { Run } from '../../../../operations/action.ts';
@@ -9,7 +10,6 @@ import type { Warning } from '../../../../operations/operation.ts';
 import type { WarningCode } from '../../../../operations/warning-codes.ts';
 import { Failure } from '../../../../platform/failure.ts';
 import { stackSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import { isServiceStep } from '../../stacks/plan/step.ts';

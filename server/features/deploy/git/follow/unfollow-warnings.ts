@@ -1,9 +1,10 @@
 // Lists what is lost when a source is removed. The warnings have names, and never the values of variables or files.
+
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { maxSubjects } from '../../../../../shared/max-subjects.ts';
 import { sh } from '../../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { stackSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import type { NextStep } from '../../../../platform/next-step.ts';
 import { describeResource } from '../../../../swarm/approvals/approval.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';

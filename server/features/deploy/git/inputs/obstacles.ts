@@ -1,4 +1,6 @@
 // Words the reasons for which the inputs of a followed stack cannot be deployed.
+
+import { abbreviateList } from '../../../../../shared/format-names.ts';
 import { groupBy } from '../../../../../shared/group-by.ts';
 import { type Diagnostic, formatDiagnostic } from '../../../../../stack-file/value.ts';
 import type { Obstacle } from './inputs.ts';
@@ -6,14 +8,8 @@ import { maskDiagnostic, maskMessage, type StoredValueUse } from './stored-value
 
 const maxListed = 20;
 
-const formatList = (items: readonly string[], separator: string): string =>
-  [
-    ...items.slice(0, maxListed),
-    ...(items.length > maxListed ? [`and ${items.length - maxListed} more`] : []),
-  ].join(separator);
-
 const formatVariables = (names: readonly string[]): string =>
-  `${names.length === 1 ? 'variable' : 'variables'} ${formatList(names, ', ')}`;
+  `${names.length === 1 ? 'variable' : 'variables'} ${abbreviateList(names, maxListed).join(', ')}`;
 
 export const findVariablesObstacle = (summary: {
   unconfirmedVariables: readonly string[];
@@ -42,7 +38,9 @@ export const listFilesObstacles = (
   const inPaths = uses.filter(({ field }) => ['file', 'env_file', 'volumes'].includes(field));
   return [...groupBy(obstacles, ({ status }) => status).values()].flatMap((group) => {
     const messages = group.map(({ message }) => maskMessage(message, inPaths));
-    return group[0] ? [{ ...group[0], message: formatList([...new Set(messages)], '\n') }] : [];
+    return group[0]
+      ? [{ ...group[0], message: abbreviateList([...new Set(messages)], maxListed).join('\n') }]
+      : [];
   });
 };
 
@@ -55,10 +53,10 @@ export const joinObstacles = (obstacles: readonly Obstacle[]): Obstacle | undefi
   };
 
 const formatDiagnostics = (diagnostics: readonly Diagnostic[], uses: readonly StoredValueUse[]): string =>
-  formatList(
+  abbreviateList(
     diagnostics.map((diagnostic) => formatDiagnostic(maskDiagnostic(diagnostic, uses))),
-    '\n',
-  );
+    maxListed,
+  ).join('\n');
 
 export const toInvalidFile = (
   problems: readonly Diagnostic[],

@@ -1,6 +1,7 @@
 // Shows what deploying the inputs of a followed stack would do. It changes nothing and asks no registry.
 
 import * as z from 'zod';
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { maxSubjects } from '../../../../../shared/max-subjects.ts';
 import { imageLabel } from '../../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../../stack-file/stack.ts';
@@ -10,7 +11,6 @@ import type { Warning } from '../../../../operations/operation.ts';
 import { warnAboutStops } from '../../../../operations/task-effect.ts';
 import { Failure, toFailureInfo } from '../../../../platform/failure.ts';
 import { maskFindingDetails, serviceSubject } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { repeatStep } from '../../../../platform/next-step.ts';
 import { requireCluster } from '../../../../swarm/clusters/find.ts';
 import type { LocalDataDeps } from '../../../../swarm/services/data/warnings/local-data-warnings.ts';

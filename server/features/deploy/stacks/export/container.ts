@@ -3,12 +3,12 @@ import { Scalar } from 'yaml';
 import type { Json } from '../../../../../shared/json.ts';
 import type { ContainerSpec, Healthcheck, Mount } from '../../../../../shared/service-spec.ts';
 import { omitEmpty, omitEmptyMap } from '../../../../../stack-file/conversion.ts';
-import { formatDuration } from '../../../../../stack-file/string-formats.ts';
+import { formatGoDuration } from '../../../../../stack-file/string-formats.ts';
 import type { Declarations } from './declarations.ts';
 import { compact, toUserLabels } from './fields.ts';
 
 export const toDuration = (nanoseconds: unknown): string | undefined =>
-  typeof nanoseconds === 'number' ? formatDuration(nanoseconds) : undefined;
+  typeof nanoseconds === 'number' ? formatGoDuration(nanoseconds) : undefined;
 
 const toEnvironment = (variables: readonly string[]): Json =>
   Object.fromEntries(

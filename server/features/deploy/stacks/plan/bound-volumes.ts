@@ -1,7 +1,8 @@
 // Docker mounts an existing volume with the options that it was created with. Approvals are checked against the options
 // of the file, so a caller who relies on them must not get a host folder that the file does not name.
+
+import { formatSortedNames } from '../../../../../shared/format-names.ts';
 import { quoteForShell } from '../../../../../shared/shell-quote.ts';
-import { formatSortedNames } from '../../../../platform/format-names.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../../swarm/clusters/cluster.ts';
 import type { ResourceDeps } from '../../../../swarm/nodes/impact/read-resources.ts';

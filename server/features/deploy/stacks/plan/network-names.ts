@@ -1,12 +1,12 @@
 // Checks the DNS names of a stack's services on networks that other stacks use. Docker lets any number of services
 // have one name, and splits the requests among them.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { groupBy } from '../../../../../shared/group-by.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { hasArbitraryTemplate, hasTemplate } from '../../../../../shared/spec-policy/templates.ts';
 import type { Stack } from '../../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../../stack-file/value.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { getStackName } from '../../../../swarm/clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../../../../swarm/clusters/object-rules/visible-names.ts';
 import { readServiceOptions } from '../../../../swarm/services/options.ts';

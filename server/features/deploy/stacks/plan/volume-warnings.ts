@@ -3,10 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ResultOf } from '../../../../../protocol/results.ts';
 import { hashVolumeOptions } from '../../../../../protocol/volume-options.ts';
+import { formatSortedNames } from '../../../../../shared/format-names.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { namespaceLabel } from '../../../../../stack-file/conversion.ts';
 import type { Diagnostic } from '../../../../../stack-file/value.ts';
-import { formatSortedNames } from '../../../../platform/format-names.ts';
 import { mapInSlices, startInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../../swarm/clusters/cluster.ts';
 import { type ResourceDeps, readNodeResources } from '../../../../swarm/nodes/impact/read-resources.ts';

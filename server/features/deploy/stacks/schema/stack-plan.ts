@@ -1,12 +1,12 @@
 // GraphQL types for the plan of a deployment.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Diagnostic } from '../../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../../audit/schema/record.ts';
 import { builder, deprecateId } from '../../../../graphql/builder.ts';
 import { NextStepRef } from '../../../../graphql/next-step.ts';
 import { OperationRef, WarningRef } from '../../../../operations/schema/operation.ts';
 import type { FindingDetails } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import type { DeploymentPlan } from '../plan/plan-deployment.ts';
 import { createStep, isWriting, type StepReason, type StepSummary, stepReasons } from '../plan/step.ts';
 import { getStackReport, type StackReport } from '../report.ts';

@@ -1,10 +1,11 @@
 // Warns before a change gives a pinned service a constraint or a number of replicas that does not fit its pin.
+
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { hasPin } from '../../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { formatList } from '../../../../../shared/wording.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import type { NextStep } from '../../../../platform/next-step.ts';
 import { mutationStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';

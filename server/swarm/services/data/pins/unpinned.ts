@@ -1,6 +1,7 @@
 // Finds the services that have local data and no pin, and decides which of them `skep service pin --all` skips.
+
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { followsPin, getPinnedName } from '../../../../../shared/service-pins.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';

@@ -1,5 +1,6 @@
 // Chooses the hosts of a pin, and checks them against the service's data, constraints and tasks.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { pinLabelValue, removePin, toPinLabel } from '../../../../../shared/service-pins.ts';
 import type { ValidationWithEffect } from '../../../../operations/action.ts';
 import type { Guard, Warning } from '../../../../operations/operation.ts';
@@ -7,7 +8,6 @@ import type { LocalData } from '../../../../operations/service-impact.ts';
 import { noEffect, type TaskEffect } from '../../../../operations/task-effect.ts';
 import { mergeGuards } from '../../../../operations/validation.ts';
 import { formatSubject, serviceSubject } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { mutationStep, type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../clusters/cluster.ts';

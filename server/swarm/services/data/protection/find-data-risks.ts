@@ -1,10 +1,10 @@
 // Finds the risks for which a cluster that protects its data holds a change back.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { followsPin } from '../../../../../shared/service-pins.ts';
 import type { Guard, Warning } from '../../../../operations/operation.ts';
 import { listSubjects } from '../../../../operations/task-effect.ts';
 import { serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { nextStep } from '../../../../platform/next-step.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
 import { type DataRecord, formatRecord } from '../inventory/record.ts';

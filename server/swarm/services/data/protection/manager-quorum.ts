@@ -1,8 +1,8 @@
 // Refuses the drain of a manager that the quorum needs, because a script that drains a node usually reboots it next.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Guard } from '../../../../operations/operation.ts';
 import { nodeSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { viewStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';

@@ -1,5 +1,6 @@
 // The shared rule of a fully protected cluster: a script must override a change of nodes that stops a service.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import { maxSubjects } from '../../../../../shared/max-subjects.ts';
 import type { ValidationWithEffect } from '../../../../operations/action.ts';
 import type { Guard, Operation } from '../../../../operations/operation.ts';
@@ -8,7 +9,6 @@ import type { Rule } from '../../../../operations/rules.ts';
 import { describeStop } from '../../../../operations/task-effect.ts';
 import type { Subject } from '../../../../platform/finding.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import type { NextStep } from '../../../../platform/next-step.ts';
 import { describeBlocker } from '../../../../platform/remedies.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';

@@ -1,11 +1,11 @@
 // Finds the services that a change of nodes leaves without a node, although the prediction does not: because it counts
 // on a node that does not respond or that another operation takes away, or because their task has not started yet.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { warnAboutEach } from '../../../../operations/task-effect.ts';
 import { catchFailure, Failure } from '../../../../platform/failure.ts';
 import { formatSubject, serviceSubject } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';

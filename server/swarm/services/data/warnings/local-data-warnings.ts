@@ -1,6 +1,7 @@
 // Warns before a change of services that puts their data at risk.
 
 import { isDeepStrictEqual } from 'node:util';
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Json } from '../../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { sh } from '../../../../../shared/shell-quote.ts';
@@ -8,7 +9,6 @@ import type { Warning } from '../../../../operations/operation.ts';
 import type { LocalData, ServiceImpact } from '../../../../operations/service-impact.ts';
 import { withoutDataRisk } from '../../../../operations/task-effect.ts';
 import { serviceSubject } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';

@@ -1,10 +1,10 @@
 // Keeps the node of a replacement from taking tasks, and explains why and how to accept the loss of the data.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Host } from '../../../../hosts/host.ts';
 import type { Guard, Warning } from '../../../../operations/operation.ts';
 import { listSubjects } from '../../../../operations/task-effect.ts';
 import { formatSubject, type Subject, serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import {
   mutationStep,
   type NextStep,

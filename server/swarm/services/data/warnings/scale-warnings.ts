@@ -1,8 +1,8 @@
 // Warns before further replicas write to a volume that one replica has had to itself.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { serviceSubject } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { nextStep } from '../../../../platform/next-step.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
 import { findContestedMounts } from '../../../nodes/impact/contested-mounts.ts';

@@ -1,6 +1,7 @@
 // Names the data of replicas that were scaled away, which neither a fingerprint nor a move includes.
+
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Warning } from '../../../../operations/operation.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { formatLocalData } from '../../../nodes/impact/local-data.ts';
 import type { DataPlace } from '../locate-data.ts';
 

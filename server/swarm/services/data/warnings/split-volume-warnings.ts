@@ -2,11 +2,11 @@
 // own definition of a volume, and silently creates a local one for a name that it does not know.
 
 import { isDeepStrictEqual } from 'node:util';
+import { formatSortedNames } from '../../../../../shared/format-names.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { sh } from '../../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { serviceSubject } from '../../../../platform/finding.ts';
-import { formatSortedNames } from '../../../../platform/format-names.ts';
 import { formatNextStep, nextStep } from '../../../../platform/next-step.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';

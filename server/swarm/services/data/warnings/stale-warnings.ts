@@ -1,8 +1,8 @@
 // Warns before a change that could start a task on the stale copy that a move left behind.
 
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import { mutationStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';

@@ -1,10 +1,10 @@
 // Warns before an update removes, renames or hides a mount that holds a service's data, or changes its path.
 
 import { posix } from 'node:path';
+import { formatNames } from '../../../../../shared/format-names.ts';
 import type { Mount, ServiceSpec } from '../../../../../shared/service-spec.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { serviceSubject, withMessage } from '../../../../platform/finding.ts';
-import { formatNames } from '../../../../platform/format-names.ts';
 import type { NextStep } from '../../../../platform/next-step.ts';
 import { nextStep } from '../../../../platform/next-step.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
