@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KernelReport } from '../../protocol/report.ts';
+import { kernelModules } from '../../shared/kernel-modules.ts';
 
 /** A feature's kernel option, its module, and a path that exists when it is loaded. */
 interface Feature {
@@ -12,9 +13,9 @@ interface Feature {
 }
 
 const features: Readonly<Record<keyof KernelReport, Feature>> = {
-  ipvs: { option: 'CONFIG_IP_VS', module: 'ip_vs', markerPath: 'proc/net/ip_vs' },
-  esp: { option: 'CONFIG_INET_ESP', module: 'esp4' },
-  vxlan: { option: 'CONFIG_VXLAN', module: 'vxlan' },
+  ipvs: { option: 'CONFIG_IP_VS', module: kernelModules.ipvs, markerPath: 'proc/net/ip_vs' },
+  esp: { option: 'CONFIG_INET_ESP', module: kernelModules.esp },
+  vxlan: { option: 'CONFIG_VXLAN', module: kernelModules.vxlan },
 };
 
 /**

@@ -1,5 +1,6 @@
 // `skep network`: manages overlay networks, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
+import { toLabelMap } from '../../shared/labels.ts';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { notFoundError, showFound, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
@@ -60,7 +61,7 @@ const toDockerNetwork = (network: NetworkWithServicesFragment): object => ({
     })),
   },
   Options: network.encrypted ? { encrypted: '' } : {},
-  Labels: Object.fromEntries(network.labels.map(({ key, value }) => [key, value])),
+  Labels: toLabelMap(network.labels),
 });
 
 const getFilterTests = ({ id, name, labels, driver, scope, ingress }: NetworkWithServicesFragment) => ({

@@ -1,5 +1,6 @@
 // `skep secret` and `skep config`. Values are read from a file or from standard input.
 import type { Command } from 'commander';
+import { toLabelMap } from '../../shared/labels.ts';
 import { escapeLineBreaks } from '../../shared/printable.ts';
 import { quoteForShell } from '../../shared/shell-quote.ts';
 import { isSopsEncrypted, sopsWarning } from '../../stack-file/sops.ts';
@@ -66,7 +67,7 @@ const toDockerObject = ({ id, name, version, createdAt, updatedAt, labels }: Sec
   Version: { Index: version },
   CreatedAt: createdAt,
   UpdatedAt: updatedAt,
-  Spec: { Name: name, Labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])) },
+  Spec: { Name: name, Labels: toLabelMap(labels) },
 });
 
 const formatDockerTime = (time: string): string =>

@@ -1,14 +1,12 @@
 // Formats a node in the two forms of `docker node inspect`: the engine's JSON and the --pretty output.
 
 import { formatBytes } from '../../shared/format-bytes.ts';
+import { toLabelMap } from '../../shared/labels.ts';
 import { describeNodeChange } from '../../shared/node-change-verbs.ts';
 import { escapeLineBreaks, toSingleLine } from '../../shared/printable.ts';
 import { withoutParentId } from '../../shared/step-reason.ts';
 import type { NodeChangeFieldsFragment, NodeFieldsFragment } from '../generated/documents.ts';
 import { capitalize } from './print.ts';
-
-const toLabelMap = (labels: readonly { key: string; value: string }[]): Record<string, string> =>
-  Object.fromEntries(labels.map(({ key, value }) => [key, value]));
 
 /** Builds the response of GET /nodes/{id} from the fields that Skep has. */
 export const toDockerNode = (node: NodeFieldsFragment): object => ({

@@ -12,16 +12,16 @@ import {
 import { type InputPath, parseInputPath } from '../platform/failure.ts';
 
 /** Nodes do not know their parents, so the document is parsed again, once for all of its errors. */
-const documents = new WeakMap<Source, DocumentNode>();
+const documentsBySource = new WeakMap<Source, DocumentNode>();
 
 /** Returns the path of the first argument or value that is the target, or null if it is in no argument. */
-const findPath = (
+const findArgumentPath = (
   source: Source,
   isTarget: (node: ASTNode) => boolean,
   mayContainTarget: (node: ASTNode) => boolean = () => true,
 ): InputPath | null => {
-  const document = documents.get(source) ?? parse(source);
-  documents.set(source, document);
+  const document = documentsBySource.get(source) ?? parse(source);
+  documentsBySource.set(source, document);
   const steps: (string | number | null)[] = [];
   let found: InputPath | null = null;
   visit(document, {
@@ -40,14 +40,14 @@ const findPath = (
 };
 
 /** graphql has the path inside a variable only in its message, after the value. */
-const pathInVariable = / at "\w+([.[][\w.[\]]+)"; [^;]*$/;
+const variablePathPattern = / at "\w+([.[][\w.[\]]+)"; [^;]*$/;
 /** A field that is missing or unknown is reported for the object that contains it. */
-const fieldOfObject = /(?:^|; )Field "(?:\w+\.)?(\w+)" (?:of required type|is not defined by)[^;]*$/;
+const objectFieldPattern = /(?:^|; )Field "(?:\w+\.)?(\w+)" (?:of required type|is not defined by)[^;]*$/;
 
-const missingArgument = /^Field "\w+" argument "(\w+)" of type/;
+const missingArgumentPattern = /^Field "\w+" argument "(\w+)" of type/;
 
 /** Queries and mutations share checks, but only some of them have their values inside `input`. */
-const fitToField = (path: InputPath, field: FieldNode): InputPath => {
+const adaptPathToArguments = (path: InputPath, field: FieldNode): InputPath => {
   const inner = path[0] === 'input' ? path.slice(1) : path;
   return field.arguments?.some(({ name }) => name.value === 'input') ? ['input', ...inner] : inner;
 };
@@ -63,17 +63,22 @@ export const findInputPath = (
   const node = nodes?.[0];
   if (!node?.loc || !source) return null;
   if (node.kind === Kind.FIELD)
-    return reported ? fitToField(reported, node) : (missingArgument.exec(message)?.slice(1) ?? null);
+    return reported
+      ? adaptPathToArguments(reported, node)
+      : (missingArgumentPattern.exec(message)?.slice(1) ?? null);
   const { start, end } = node.loc;
   const isVariable = node.kind === Kind.VARIABLE_DEFINITION;
   const path = isVariable
-    ? findPath(source, (use) => use.kind === Kind.VARIABLE && use.name.value === node.variable.name.value)
-    : findPath(
+    ? findArgumentPath(
+        source,
+        (use) => use.kind === Kind.VARIABLE && use.name.value === node.variable.name.value,
+      )
+    : findArgumentPath(
         source,
         ({ kind, loc }) => kind === node.kind && loc?.start === start,
         ({ loc }) => loc !== undefined && loc.start <= start && loc.end >= end,
       );
-  const inner = isVariable ? pathInVariable.exec(message)?.[1] : undefined;
-  const field = isVariable || node.kind === Kind.OBJECT ? fieldOfObject.exec(message)?.[1] : undefined;
+  const inner = isVariable ? variablePathPattern.exec(message)?.[1] : undefined;
+  const field = isVariable || node.kind === Kind.OBJECT ? objectFieldPattern.exec(message)?.[1] : undefined;
   return path && [...path, ...parseInputPath(`${inner ?? ''}.${field ?? ''}`)];
 };

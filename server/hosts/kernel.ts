@@ -1,4 +1,6 @@
 // The kernel features that swarm networks need, as reported by the hosts' agents.
+
+import { kernelModules } from '../../shared/kernel-modules.ts';
 import type { Host } from './host.ts';
 
 /**
@@ -25,11 +27,7 @@ export const getKernelFeatureState = (host: Host | null, feature: KernelFeature)
   return isAvailable === null ? 'UNKNOWN' : isAvailable ? 'AVAILABLE' : 'MISSING';
 };
 
-export const kernelModules: Record<KernelFeature, string> = {
-  virtualIps: 'ip_vs',
-  encryption: 'esp4',
-  overlay: 'vxlan',
-};
+export const getKernelModule = (feature: KernelFeature): string => kernelModules[reportFields[feature]];
 
 /** Describes what does not work on a host that lacks the feature. */
 export const missingFeatureMessages: Record<KernelFeature, string> = {

@@ -1,5 +1,6 @@
 // A pin fixture with helpers for a fully protected cluster. The engine is the judge of each pin.
 import { expect } from 'vitest';
+import { waitUntilIdle } from './operations.ts';
 import { startPinFixture, toPinConstraint } from './pin-fixture.ts';
 import { createService } from './services.ts';
 import { until } from './until.ts';
@@ -21,21 +22,13 @@ export const startAutomaticPinFixture = async (options: Parameters<typeof startP
     );
     return problems.filter(({ subject }: Fields) => subject.name === name);
   };
-  const waitUntilIdle = (): Promise<unknown> =>
-    until(async () => {
-      const { operations } = await system.graphql(
-        '{ operations(filter: { open: true }) { edges { cursor } } }',
-      );
-      return operations.edges.length === 0;
-    }, 'no operation is open');
   return {
     ...swarm,
     isPinned,
     listProblems,
-    waitUntilIdle,
     waitUntilPinned: async (name: string): Promise<void> => {
       await until(() => isPinned(name), `${name} is pinned`, 60_000);
-      await waitUntilIdle();
+      await waitUntilIdle(system);
     },
     /** @param cause matches the cause of the problem. */
     waitForProblem: (name: string, kind: string, cause = /./): Promise<Fields> =>

@@ -78,3 +78,10 @@ export const waitForAgents = (graphql: GraphQLRequester): Promise<true> =>
     'all agents are connected and the clusters are read',
     30_000,
   );
+
+/** Waits until no operation is open. An operation holds its locks a moment longer than its effect needs to appear. */
+export const waitUntilIdle = ({ graphql }: Pick<System, 'graphql'>): Promise<boolean> =>
+  until(async () => {
+    const { operations } = await graphql('{ operations(filter: { open: true }) { edges { cursor } } }');
+    return operations.edges.length === 0;
+  }, 'no operation is open');

@@ -1,6 +1,6 @@
 // The preflight checks of individual hosts: engine, clock, MTU and name.
 import type { Host } from '../host.ts';
-import { getKernelFeatureState, kernelFeatures, kernelModules, missingFeatureMessages } from '../kernel.ts';
+import { getKernelFeatureState, getKernelModule, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
 import { findBlockedManagerPort } from '../manager-port-error.ts';
 import {
   engineFaults,
@@ -297,7 +297,7 @@ export const checkKernels = (hosts: readonly Host[]): ReadinessFinding[] =>
             host.name,
             (subject) => `the kernel of ${subject} has ${missingFeatureMessages[feature]}`,
           ),
-          `install and load the module ${kernelModules[feature]}, or use a kernel that has it`,
+          `install and load the module ${getKernelModule(feature)}, or use a kernel that has it`,
         ),
       ),
   );

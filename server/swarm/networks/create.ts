@@ -6,6 +6,7 @@ import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { wholeCluster } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
+import { toLabelMap } from '../../../shared/labels.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { AccessFinding } from '../../../shared/spec-policy/finding.ts';
@@ -132,7 +133,7 @@ const toCreateRequest = (desired: Omit<Plan, 'cluster' | 'spec'>): Json => ({
   Attachable: desired.attachable,
   Internal: desired.internal,
   EnableIPv6: desired.ipv6,
-  Labels: Object.fromEntries(desired.labels.map(({ key, value }) => [key, value])),
+  Labels: toLabelMap(desired.labels),
   Options: desired.encrypted ? { encrypted: '' } : {},
   IPAM: {
     Driver: 'default',

@@ -1,4 +1,4 @@
-// Explains a promotion that does not finish: by the error of the node's engine, or by the versions of the engines.
+// Explains a promotion that is slow or does not finish: by the error of the node's engine, or by the versions of the engines.
 import type { Clock } from '../../../shared/clock.ts';
 import { formatNames } from '../../../shared/format-names.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -12,11 +12,21 @@ import { getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { findLostJoinAddress, getSwarmErrorRemedy } from '../clusters/health/swarm-errors.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { isAutolocked } from '../clusters/settings.ts';
+import type { ObserveHooks } from './change.ts';
 
+/** A promotion that takes longer gets an explanation. */
+export const slowPromotionMs = 5_000;
 /** Longer than an engine needs to get past a mere change of leader, when it retries after 0.2, 0.4, … 6.4 seconds. */
 const stuckMs = 15_000;
 /** An engine that has failed for long retries only every 30 seconds, so its error can outlast the cause. */
 const retryPauseMs = 30_000;
+
+export const explainPromotionDelay: ObserveHooks['explainDelay'] = ({ status, managerStatus }, waitedMs) => {
+  if (waitedMs < slowPromotionMs) return null;
+  return managerStatus === null
+    ? `not in the raft group yet, and ${status.state}; after a recent demotion this takes about 30 seconds`
+    : `in the raft group, but ${managerStatus.reachability} for the others`;
+};
 
 const isManagerFailing = (host: Host | null): boolean =>
   /can't initialize raft node|failed to listen on remote API/.test(host?.report?.swarm?.error ?? '');

@@ -13,7 +13,12 @@ import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ObserveHooks } from './change.ts';
 import { confirmWrites } from './confirm-writes.ts';
 import { warnAboutEphemeralManagers } from './ephemeral-managers.ts';
-import { explainPromotionTimeout, watchForStuckPromotion } from './explain-promotion.ts';
+import {
+  explainPromotionDelay,
+  explainPromotionTimeout,
+  slowPromotionMs,
+  watchForStuckPromotion,
+} from './explain-promotion.ts';
 import { planPromotionOrder } from './join-addresses.ts';
 import type { NodeEffectDeps } from './node-effect.ts';
 import { predictNodeEffect, withRole } from './node-effect.ts';
@@ -35,7 +40,6 @@ import { validatePromotion } from './validate-roles.ts';
  * (measured).
  */
 const promotionTimeoutMs = 75_000;
-const slowMs = 5_000;
 
 export const promoteNodesMutation = defineMutation('promoteNodes', 'node:promote', nodesInputSchema);
 
@@ -139,7 +143,7 @@ const promoteNode = async (
     hooks,
   );
   await awaitControl(deps, run, nodeId);
-  if (run.clock.monotonicMs() - startedMs > run.clock.workTimeoutMs(slowMs))
+  if (run.clock.monotonicMs() - startedMs > run.clock.workTimeoutMs(slowPromotionMs))
     run.warn({
       code: 'SLOW_PROMOTION',
       message:
@@ -160,13 +164,6 @@ const promoteNode = async (
       ),
     { timeoutMs: promotionTimeoutMs },
   );
-};
-
-const explainPromotionDelay: ObserveHooks['explainDelay'] = ({ status, managerStatus }, waitedMs) => {
-  if (waitedMs < slowMs) return null;
-  return managerStatus === null
-    ? `not in the raft group yet, and ${status.state}; after a recent demotion this takes about 30 seconds`
-    : `in the raft group, but ${managerStatus.reachability} for the others`;
 };
 
 /** The last step of every way to add a manager. */

@@ -16,7 +16,7 @@ import type { ServicesDeps } from './deps.ts';
 
 const pollIntervalMs = 250;
 
-const listHostnames = (nodes: readonly ObservedNode[]): string =>
+const formatFirstHostnames = (nodes: readonly ObservedNode[]): string =>
   formatNames([...new Set(nodes.map(({ hostname }) => hostname))].sort(), 3);
 
 /**
@@ -57,6 +57,6 @@ export const awaitStoppedTasks = async (
       remedy(formatNextStep(step), step),
     );
   if (downNodes.length === 0) return;
-  const title = `${name} may still run on ${listHostnames(downNodes)}, which the managers cannot reach`;
+  const title = `${name} may still run on ${formatFirstHostnames(downNodes)}, which the managers cannot reach`;
   run.warn(withMessage({ code: 'STOP_NOT_CONFIRMED', target: id, title, nextSteps: [step] }));
 };

@@ -4,6 +4,7 @@
 
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import { toLabelList, toLabelMap } from '../../../shared/labels.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
@@ -41,8 +42,8 @@ const defineLabelsOption = (at: 'Labels' | 'TaskTemplate.ContainerSpec.Labels') 
   defineOption(
     z.array(labelInputSchema).max(1_000).transform(dedupeLabels),
     at,
-    (found) => Object.entries(found ?? {}).map(([key, value]) => ({ key, value })),
-    (list) => Object.fromEntries(list.map(({ key, value }) => [key, value])),
+    (found) => toLabelList(found ?? {}),
+    toLabelMap,
   );
 
 /** `ref` is an id or a name. Null in the other fields selects Docker's default. */

@@ -1,6 +1,7 @@
 // Pins a service's image to the digest that its tag currently has in the registry, so that all nodes run the
 // same image. https://github.com/moby/moby/blob/master/client/service_create.go
 import type { Json } from '../../../shared/json.ts';
+import { toLabelMap } from '../../../shared/labels.ts';
 import { toFamiliarImage } from '../../../stack-file/container-spec.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
@@ -24,9 +25,6 @@ export type PinnedImage = {
   platforms?: readonly Json[] | null;
   warnings: Warning[];
 };
-
-const toLabelMap = (labels: readonly Label[]): Record<string, string> =>
-  Object.fromEntries(labels.map(({ key, value }) => [key, value]));
 
 /** Returns the image and labels that determine a service's registry credentials after the change. */
 export const getPullContext = (

@@ -2,6 +2,7 @@
 // the checks need from it.
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import { toLabelList } from '../../../shared/labels.ts';
 import { findSensitiveValues, redactFields } from '../../../shared/redact.ts';
 import type { FileReference, ServiceSpec } from '../../../shared/service-spec.ts';
 import { listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
@@ -77,7 +78,7 @@ export const applyLabelEdit = (current: readonly Label[], from: Json, spec: Serv
   const [old, desired] = [Object(from.Labels), Object(spec.Labels)] as [object, Record<string, string>];
   return [
     ...current.filter(({ key }) => !Object.hasOwn(old, key) && !Object.hasOwn(desired, key)),
-    ...Object.entries(desired).map(([key, value]) => ({ key, value })),
+    ...toLabelList(desired),
   ];
 };
 

@@ -2,6 +2,7 @@
 // node accepts it.
 
 import type { Clock } from '../../../shared/clock.ts';
+import { toLabelMap } from '../../../shared/labels.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
@@ -304,12 +305,7 @@ export const createTaskExplainer = ({
           cluster && service
             ? explainFullSubnet(getAddressUsage(cluster), cluster, service.id, stacks === null)
             : null,
-        getFolderUse: (path) =>
-          getFolderUse(
-            path,
-            Object.fromEntries((service?.labels ?? []).map(({ key, value }) => [key, value])),
-            read?.tasks ?? [],
-          ),
+        getFolderUse: (path) => getFolderUse(path, toLabelMap(service?.labels ?? []), read?.tasks ?? []),
         now: clock.now(),
       });
       return cause && { ...cause, excluded: [], nodes: 0 };

@@ -1,4 +1,6 @@
 // Waits for what the install commands must do by themselves after a step: remove a host, or activate a held node.
+
+import { waitUntilIdle } from '../../support/operations.ts';
 import { until } from '../../support/until.ts';
 import { findNode, pollPauseMs } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
@@ -16,15 +18,6 @@ const timeoutMs = 180_000;
 
 export const isHostListed = async ({ system }: MachineLab, { hostId }: Machine): Promise<boolean> =>
   (await system.graphql('query($id: ID!) { host(id: $id) { id } }', { id: hostId })).host !== null;
-
-/** An operation of a line holds its locks a moment longer than the engines need to show its effect. */
-export const waitUntilIdle = ({ system }: MachineLab): Promise<boolean> =>
-  until(async () => {
-    const { operations } = await system.graphql(
-      '{ operations(filter: { open: true }) { edges { cursor } } }',
-    );
-    return operations.edges.length === 0;
-  }, 'no operation is open');
 
 /** Call it after the changes of the removal are recorded. */
 export const recordRemoval = (model: Model, machine: Machine): void => {
@@ -48,7 +41,7 @@ const awaitRetirement = async (lab: MachineLab, machine: Machine): Promise<void>
   const isRemoved = (): Promise<boolean> =>
     lab.settle().then(() => !findNode(model.state, machine.lineNodeId));
   await until(isRemoved, `the line removes the node that ${machine.name} has left`, timeoutMs, pollPauseMs);
-  await waitUntilIdle(lab);
+  await waitUntilIdle(lab.system);
   if (machine.line?.isRevoked) return recordRemoval(model, machine);
   await until(() => isHostListed(lab, machine), `${machine.name} is listed again`, timeoutMs, pollPauseMs);
   machine.isRetired = true;
@@ -62,7 +55,7 @@ export const awaitLines = async (lab: MachineLab): Promise<void> => {
     if (hasAbandonedNode(model.state, machine)) await awaitRetirement(lab, machine);
     if (machine.power === 'ON') continue;
     await waitForRemoval(lab, machine);
-    await waitUntilIdle(lab);
+    await waitUntilIdle(lab.system);
     await lab.settle();
     recordRemoval(model, machine);
   }
@@ -70,5 +63,5 @@ export const awaitLines = async (lab: MachineLab): Promise<void> => {
   if (!held || !isHoldOver(model, model.state, held)) return;
   const isActivated = (): Promise<boolean> => lab.settle().then(() => held.hold === undefined);
   await until(isActivated, `the line activates ${held.name}`, 60_000, pollPauseMs);
-  await waitUntilIdle(lab);
+  await waitUntilIdle(lab.system);
 };

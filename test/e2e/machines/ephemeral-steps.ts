@@ -1,9 +1,10 @@
 // The steps of ephemeral hosts: they vanish, are cut off, leave and return, unless Skep must keep them.
 import { runLeave } from '../../support/ephemeral-fixture.ts';
+import { waitUntilIdle } from '../../support/operations.ts';
 import type { Random } from '../../support/random.ts';
 import { until } from '../../support/until.ts';
 import { waitForExit } from './agents.ts';
-import { isHostListed, recordRemoval, waitForRemoval, waitUntilIdle } from './await-lines.ts';
+import { isHostListed, recordRemoval, waitForRemoval } from './await-lines.ts';
 import { recordChanges } from './changes.ts';
 import { listAlarms } from './check-problems.ts';
 import { pollPauseMs } from './engine-state.ts';
@@ -89,7 +90,7 @@ const leave = async (lab: MachineLab, machine: Machine, line: Line, failpoint?: 
     if (code !== 0) throw new Error(`a needless refusal: ${output}`);
     if (await isHostListed(lab, machine)) throw new Error(`host ${machine.name} is still listed: ${output}`);
   }
-  await waitUntilIdle(lab);
+  await waitUntilIdle(lab.system);
   const state = await requireEffect(lab, { leaves: [machine], nodes: { [machine.lineNodeId ?? '']: null } });
   recordChanges(model, state, toLineAuthor(line, 'leave'));
   await lab.settle();

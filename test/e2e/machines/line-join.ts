@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentProcess, readLog } from '../../../lab/processes.ts';
+import { waitUntilIdle } from '../../support/operations.ts';
 import { until } from '../../support/until.ts';
-import { waitUntilIdle } from './await-lines.ts';
 import { recordChanges } from './changes.ts';
 import { checkEffect } from './check-outcome.ts';
 import { findEngine, listCopiedNodes, pollPauseMs, readEngineState } from './engine-state.ts';
@@ -62,7 +62,7 @@ export const requireLineJoin = async (
       throw new Error(`the node must be ${hold ? 'held' : 'joined'}, but the line reports: ${status}`);
     await requireJoined();
   }
-  await waitUntilIdle(lab);
+  await waitUntilIdle(lab.system);
   const state = await requireJoined();
   const isInterrupted = wasAgentKilled && (await hasJoinGivenUp(lab, machine));
   recordChanges(model, state, { ...toLineAuthor(line, 'join'), isInterrupted });

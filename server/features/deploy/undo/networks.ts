@@ -1,5 +1,6 @@
 // Plans the undo of a network's creation or removal.
 import type { Network } from '../../../../protocol/results/networks.ts';
+import { toLabelList } from '../../../../shared/labels.ts';
 import type { StoredEvent } from '../../../platform/events/event.ts';
 import type { ChangedObject } from './changed-objects.ts';
 import type { UndoSteps } from './undo-steps.ts';
@@ -52,7 +53,7 @@ export const planNetworkUndo = (
           internal,
           ipv6,
           subnets,
-          labels: Object.entries(labels).map(([key, value]) => ({ key, value })),
+          labels: toLabelList(labels),
         },
         text: `the network ${name} is there again, with a new id`,
       },

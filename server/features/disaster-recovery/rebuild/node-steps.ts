@@ -1,13 +1,14 @@
 // Plans how the remaining hosts move to the new cluster, and get their labels and availability back.
 
 import { formatNames } from '../../../../shared/format-names.ts';
+import { toLabelList } from '../../../../shared/labels.ts';
 import { withoutPinLabels } from '../../../../shared/service-pins.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { MutationRequest } from '../../../operations/mutation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { RebuildContext } from './context.ts';
 import type { FutureNode, Machine } from './machines.ts';
-import { createPlanPart, notRestored, type PlanPart, type RebuildStep, toLabelList } from './step.ts';
+import { createPlanPart, notRestored, type PlanPart, type RebuildStep } from './step.ts';
 
 const listNames = (machines: readonly Machine[]): string[] =>
   [...new Set(machines.map(({ name }) => name))].sort();

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../../protocol/results/networks.ts';
 import { formatNames } from '../../../../shared/format-names.ts';
 import { getAtPath } from '../../../../shared/json.ts';
+import { toLabelList } from '../../../../shared/labels.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { parseSwarmSettings } from '../../../swarm/clusters/settings.ts';
@@ -11,7 +12,7 @@ import { getReferencedIds } from '../../deploy/stacks/references.ts';
 import { getFixedSettings } from '../recovery/fixed-settings.ts';
 import type { LostFile, LostService } from '../recovery/lost-state.ts';
 import type { RebuildContext } from './context.ts';
-import { createPlanPart, notRestored, type PlanPart, type RebuildStep, toLabelList } from './step.ts';
+import { createPlanPart, notRestored, type PlanPart, type RebuildStep } from './step.ts';
 
 const fixedSettings = {
   defaultAddrPool: 'the address pool',

@@ -29,6 +29,3 @@ export type PlanPart = { steps: RebuildStep[]; warnings: Warning[]; refusals: Fa
 export const createPlanPart = (): PlanPart => ({ steps: [], warnings: [], refusals: [] });
 
 export const notRestored = (message: string): Warning => ({ code: 'NOT_RESTORED', message, target: null });
-
-export const toLabelList = (labels: Readonly<Record<string, string>>): { key: string; value: string }[] =>
-  Object.entries(labels).map(([key, value]) => ({ key, value }));

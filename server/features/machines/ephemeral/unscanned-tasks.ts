@@ -1,4 +1,6 @@
 // Decides whether a task may have left data on an absent host since Skep last read that host's volumes.
+
+import { toLabelMap } from '../../../../shared/labels.ts';
 import type { TaskSpec } from '../../../../shared/service-spec.ts';
 import { maxClockSkewMs } from '../../../swarm/clusters/line-attempts.ts';
 import {
@@ -36,7 +38,7 @@ export const mayHaveUnscannedData = (
 ): boolean => {
   if (!isUnscanned(dataTracker, task, node.scannedAt)) return false;
   const mounts = (task.spec as TaskSpec).ContainerSpec?.Mounts ?? [];
-  const labels = Object.fromEntries(service.labels.map(({ key, value }) => [key, value]));
+  const labels = toLabelMap(service.labels);
   const records = dataTracker.listOnNode(node.id);
   // A volume that was empty may have been filled. For any other, its record decides.
   const isRecorded = ({ source: template }: StorageMount): boolean => {

@@ -1,6 +1,7 @@
 // Compares declared hosts with the nodes of the cluster: which hosts must join, and how existing nodes
 // differ.
 
+import { toLabelMap } from '../../../../shared/labels.ts';
 import {
   getHostClusterId,
   getUnreachableFailure,
@@ -69,7 +70,7 @@ const compareHost = ({ host, entry }: DeclaredHost): Difference => ({
   declared: {
     role: entry.role,
     availability: entry.availability,
-    labels: Object.fromEntries(entry.labels.map(({ key, value }) => [key, value])),
+    labels: toLabelMap(entry.labels),
   },
   actual:
     getHostClusterId(host) === null || isRetiredAndOffline(host) ? null : { cluster: getHostClusterId(host) },

@@ -3,7 +3,7 @@
 import type { Network } from '../../../../protocol/results/networks.ts';
 import {
   defaultRestartPolicy,
-  defaultStopGracePeriodNs,
+  defaultStopGraceSeconds,
   defaultUpdateConfig,
 } from '../../../../shared/service-defaults.ts';
 import { withoutPinFields } from '../../../swarm/services/data/pins/keep-pin.ts';
@@ -151,7 +151,7 @@ export const compareServiceFields = (
     ...compareField('workingDirectory', (path) => [path, service.workingDirectory]),
     ...compareField('stopGraceSeconds', (seconds) => [
       roundToNano(seconds),
-      service.stopGraceSeconds ?? defaultStopGracePeriodNs / 1e9,
+      service.stopGraceSeconds ?? defaultStopGraceSeconds,
     ]),
     ...compareField('labels', (labels) => [toSortedLabels(labels), toSortedLabels(service.labels)]),
     ...compareField('containerLabels', (labels) => [

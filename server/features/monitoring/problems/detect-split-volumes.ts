@@ -1,21 +1,21 @@
 // Detects tasks that use a local volume, although the volume of that name is shared storage on another node. No task has
 // to move for that, so the inventory records no move.
 
-import { formatSortedNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
+import { toLabelMap } from '../../../../shared/labels.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { suggestDisposable } from '../../../swarm/nodes/impact/remedies.ts';
 import type { DataRecord } from '../../../swarm/services/data/inventory/record.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
-import { withNamedVolumes } from '../../../swarm/services/data/warnings/split-volume-warnings.ts';
+import {
+  formatHostnames,
+  withNamedVolumes,
+} from '../../../swarm/services/data/warnings/split-volume-warnings.ts';
 import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
 import { isRunning, type Task } from '../../../swarm/tasks/tasks.ts';
 import type { DetectedProblem } from './problem.ts';
-
-const listHostnames = (records: readonly DataRecord[]): string =>
-  formatSortedNames([...new Set(records.map(({ hostname }) => hostname))]);
 
 /** @param copies the records of one volume name, of which at least one is shared. */
 const detectForVolume = (
@@ -24,7 +24,7 @@ const detectForVolume = (
   source: string,
   copies: readonly DataRecord[],
 ): DetectedProblem[] => {
-  const Labels = Object.fromEntries(labels.map(({ key, value }) => [key, value]));
+  const Labels = toLabelMap(labels);
   const usesVolume = ({ spec }: Task): boolean =>
     withNamedVolumes(id, { Labels, TaskTemplate: spec }).mounts.some((mount) => mount.source === source);
   const nodeIds = new Set(running.filter(usesVolume).map(({ nodeId }) => nodeId));
@@ -43,9 +43,9 @@ const detectForVolume = (
       what: `${name} ${summary}`,
       summary,
       since: null,
-      cause: `the volume ${source} is shared storage on ${listHostnames(shared)}, but local on ${listHostnames(local)}. What ${name} writes there stays on that node`,
+      cause: `the volume ${source} is shared storage on ${formatHostnames(shared)}, but local on ${formatHostnames(local)}. What ${name} writes there stays on that node`,
       next: nextStep(
-        `Stop ${name} and save what it wrote on ${listHostnames(local)}. Only then replace the volume there with one that has the driver and options of the shared volume. See them on ${shared[0].hostname}`,
+        `Stop ${name} and save what it wrote on ${formatHostnames(local)}. Only then replace the volume there with one that has the driver and options of the shared volume. See them on ${shared[0].hostname}`,
         sh`docker volume inspect ${source}`,
       ),
       alternative: suggestDisposable({ name }, source),

@@ -1,5 +1,6 @@
 // Defines how long a task may stay in a state before it is late. All functions are pure.
 
+import { defaultStopGraceSeconds } from '../../../../shared/service-defaults.ts';
 import { isUpdating } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import { wasRejectedForAddress } from '../../../swarm/tasks/task-cause.ts';
@@ -7,8 +8,6 @@ import type { Task } from '../../../swarm/tasks/tasks.ts';
 
 const slowStartMs = 120_000;
 const rejectionGraceMs = 60_000;
-/** Docker's default for `StopGracePeriod`. */
-const defaultStopGraceSeconds = 10;
 
 /** The task of a job has the desired state COMPLETE while it runs. */
 export const isRunning = ({ state, desiredState }: Task): boolean =>

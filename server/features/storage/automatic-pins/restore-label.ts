@@ -1,8 +1,7 @@
 // Puts back the node label of a pin. Swarm marks the task of a node that loses the label as rejected before its container
 // has stopped (swarmkit manager/orchestrator/constraintenforcer), so an early label would give the volume two writers.
 
-import { defaultStopGracePeriodNs } from '../../../../shared/service-defaults.ts';
-import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import { getStopGraceSeconds } from '../../../../shared/service-defaults.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
@@ -28,8 +27,7 @@ const waitForEndedTasks = async (
   { service, stored }: ServiceRead,
   host: Host,
 ): Promise<void> => {
-  const { TaskTemplate }: ServiceSpec = stored.spec;
-  const graceMs = Number(TaskTemplate?.ContainerSpec?.StopGracePeriod ?? defaultStopGracePeriodNs) / 1e6;
+  const graceMs = getStopGraceSeconds(stored.spec) * 1_000;
   const endOfGraceMs = run.clock.monotonicMs() + graceMs;
   const poll = async (): Promise<true | null> => {
     const containers = (await readRunningTasks(deps, host))?.tasks;

@@ -14,7 +14,7 @@ import { compareNodes, differs } from './compare.ts';
 import type { GapRecovery } from './gap-recovery.ts';
 import { findLineJoin } from './line-joins.ts';
 import type { NodeAttribution } from './node-attribution.ts';
-import { type createNodeAttributor, listJoinChanges } from './node-attribution.ts';
+import { type createNodeAttributor, findHostId, listJoinChanges } from './node-attribution.ts';
 import { recordLateJoin } from './node-changes.ts';
 import type { ClusterTransaction, ClusterUpdate } from './record-differences.ts';
 import { auditExternalChange, recordNodeDifference, recordSwarmDifferences } from './record-differences.ts';
@@ -142,8 +142,6 @@ const explainLateJoin = async (
       changes: listJoinChanges(node),
     });
 };
-
-const findHostId = (hosts: Hosts, nodeId: string): string | null => hosts.findByMember(nodeId)?.id ?? null;
 
 /**
  * Whether the node has just been matched to a host. The agent can report its node id shortly after the node

@@ -1,5 +1,6 @@
 // Decides who caused the difference of a node, and what its history and the audit log gain from it.
 import { LRUCache } from 'lru-cache';
+import type { Hosts } from '../../../hosts/registry.ts';
 import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../cluster.ts';
@@ -25,6 +26,9 @@ const joinReportGraceMs = 5_000;
 /** Bounds the cache of nodes whose agents may never report them. */
 const maxUnreportedNodes = 1_000;
 
+export const findHostId = (hosts: Hosts, nodeId: string): string | null =>
+  hosts.findByMember(nodeId)?.id ?? null;
+
 export const listJoinChanges = ({ role, availability }: ObservedNode): Change[] =>
   diffValues(null, { role, availability });
 const removed: Change = { path: 'node', old: 'present', new: null };
@@ -35,15 +39,13 @@ export const createNodeAttributor = ({
   wasOmittedFromFirstRead,
   clock,
 }: Pick<ClusterDeps, 'hosts' | 'clock'> & { wasOmittedFromFirstRead: (nodeId: string) => boolean }) => {
-  const findHostId = (nodeId: string): string | null => hosts.findByMember(nodeId)?.id ?? null;
-
   const unreportedSince = new LRUCache<string, number>({ max: maxUnreportedNodes });
   /**
    * Managers list a node shortly before its agent reports it. The node is published after that report, so that its
    * event names the operation. The hostname only decides whether to wait.
    */
   const awaitsJoinReport = ({ id, hostname }: ObservedNode, { joiningHostIds }: Attribution): boolean => {
-    if (findHostId(id) !== null) return false;
+    if (findHostId(hosts, id) !== null) return false;
     if (!joiningHostIds.some((hostId) => hosts.find(hostId)?.report?.hostname === hostname)) return false;
     const since = unreportedSince.get(id) ?? clock.monotonicMs();
     unreportedSince.set(id, since);
@@ -51,12 +53,12 @@ export const createNodeAttributor = ({
   };
 
   function mayBelongToJoin(nodeId: string, { joiningHostIds }: Attribution): boolean {
-    return joiningHostIds.length > 0 && findHostId(nodeId) === null;
+    return joiningHostIds.length > 0 && findHostId(hosts, nodeId) === null;
   }
 
   function attributeJoin(node: ObservedNode, attribution: Attribution, cluster: Cluster): NodeAttribution {
     const unattributed = { operationId: null, undecided: false, external: [], entries: [] };
-    const join = attribution.explainJoin(findHostId(node.id));
+    const join = attribution.explainJoin(findHostId(hosts, node.id));
     if (join)
       return { ...unattributed, operationId: join.cause.operationId, entries: [describeJoin(node, join)] };
     if (isUnfinishedJoin(node)) return { ...unattributed, undecided: true };

@@ -1,4 +1,6 @@
 // Predicts the node that a host becomes by joining, as far as placement constraints can see it.
+
+import { toLabelMap } from '../../../../shared/labels.ts';
 import { findOnlyAddress } from '../../../hosts/addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { NodeObservation, NodeRole } from '../../clusters/observe/observation.ts';
@@ -22,7 +24,7 @@ export const predictNode = (
   managerStatus: null,
   availability: 'ACTIVE',
   status: { state: 'READY', message: '', address: (report && findOnlyAddress(report)) ?? '' },
-  labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
+  labels: toLabelMap(labels),
   engineLabels: Object.fromEntries((report?.engine?.labels ?? []).map(parseEngineLabel)),
   platform: { os: report?.engine?.osType ?? '', architecture: report?.engine?.architecture ?? '' },
   resources: { cpus: report?.engine?.cpus ?? 0, memoryBytes: report?.engine?.memoryBytes ?? 0 },

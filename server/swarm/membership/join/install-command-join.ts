@@ -1,6 +1,7 @@
 // What joinHosts does differently for an install command. Its host is not trusted, so the command changes only a node
 // that appeared in its own join. That node joins drained, and a later attempt finishes what an earlier one began.
 
+import { toLabelMap } from '../../../../shared/labels.ts';
 import { findHost } from '../../../hosts/actions.ts';
 import { maxQuietFailures, updateAutoJoin } from '../../../hosts/auto-join.ts';
 import { type AutoJoin, type Host, hostOffline } from '../../../hosts/host.ts';
@@ -19,7 +20,6 @@ import type { MembershipDeps } from '../deps.ts';
 import { predictNode } from './future-node.ts';
 import { selectHostWarnings, storeBlockedPaths } from './join-findings.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
-import { toLabelMap } from './join-plan.ts';
 import { waitForJoinedNode } from './observe-join.ts';
 import { correctJoinEntry, recordJoinSettings } from './record-join.ts';
 import type { JoinContext } from './send-join.ts';

@@ -60,7 +60,4 @@ export const findMemberNodeId = (host: Host, clusters: Clusters, clusterId: stri
 export const findMemberNode = (host: Host, clusters: Clusters, clusterId: string): ObservedNode | null =>
   clusters.find(clusterId)?.nodes.get(findMemberNodeId(host, clusters, clusterId) ?? '') ?? null;
 
-export const toLabelMap = (labels: PlannedHost['labels']): Record<string, string> =>
-  Object.fromEntries(labels.map(({ key, value }) => [key, value]));
-
 export const isInstallLine = ({ kind }: Actor): boolean => kind === 'INSTALL_LINE';

@@ -1,6 +1,7 @@
 // The joinHosts action runs `docker swarm join` on each host, with a token that is never shown to the caller.
 // docs/architecture.md follows one join step by step. https://docs.docker.com/engine/swarm/join-nodes/
 
+import { toLabelMap } from '../../../../shared/labels.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Target } from '../../../operations/operation.ts';
@@ -13,7 +14,7 @@ import { authorizeJoinRole } from '../../tokens/join-permissions.ts';
 import { joinByInstallCommand, passNodeToInstallCommand } from './install-command-join.ts';
 import { storeBlockedPaths } from './join-findings.ts';
 import type { PlannedHost } from './join-plan.ts';
-import { findMemberNodeId, isInstallLine, joinInputSchema, toLabelMap } from './join-plan.ts';
+import { findMemberNodeId, isInstallLine, joinInputSchema } from './join-plan.ts';
 import { waitForJoinedNode } from './observe-join.ts';
 import { correctJoinEntry, recordJoinSettings } from './record-join.ts';
 import { repeatJoin, sortPromotions } from './repeated-join.ts';

@@ -1,5 +1,6 @@
 // Reads the join token from a manager, and sends it to the agent of the joining host.
 
+import { toLabelMap } from '../../../../shared/labels.ts';
 import { findHost } from '../../../hosts/actions.ts';
 import { changeHost } from '../../../hosts/agents/commands.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
@@ -15,7 +16,7 @@ import type { MembershipDeps } from '../deps.ts';
 import { checkNoLeftoverTasks } from '../leftover-tasks.ts';
 import { explainJoinError, listJoinManagers } from './join-managers.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
-import { isInstallLine, toLabelMap } from './join-plan.ts';
+import { isInstallLine } from './join-plan.ts';
 import { waitForMembership } from './observe-join.ts';
 
 /** A join responds in 0.1 to 0.7 seconds, or in 20 with a wrong address. */

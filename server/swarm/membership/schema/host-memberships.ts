@@ -1,12 +1,13 @@
 // The Host.memberships field, which lists the nodes that a host has been.
 import { wholeCluster } from '../../../../shared/grants.ts';
+import { toLabelList } from '../../../../shared/labels.ts';
 import { builder } from '../../../graphql/builder.ts';
 import type { HostMembership } from '../../../hosts/host.ts';
 import { maxMemberships } from '../../../hosts/memberships.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
 import { AvailabilityEnum } from '../../nodes/schema/enums.ts';
-import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
+import { LabelRef } from '../../nodes/schema/node.ts';
 import { listMemberships } from '../host-memberships.ts';
 
 const HostMembershipRef = builder.objectRef<HostMembership>('HostMembership').implement({

@@ -1,13 +1,14 @@
 // The Network type and its nested types.
 
 import type { AttachedService, Network, Subnet } from '../../../../protocol/results/networks.ts';
+import { toLabelList } from '../../../../shared/labels.ts';
 import { builder, deprecateId, withPermission } from '../../../graphql/builder.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
 import { isClusterMember } from '../../../hosts/host.ts';
 import { getKernelFeatureState } from '../../../hosts/kernel.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { clusterField } from '../../clusters/schema/cluster.ts';
-import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
+import { LabelRef } from '../../nodes/schema/node.ts';
 import { type DiscoveryName, type discoveryKinds, listDiscoveryNames } from '../discovery.ts';
 import { listAttachedServices } from '../network.ts';
 

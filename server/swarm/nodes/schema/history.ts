@@ -1,6 +1,7 @@
 // The nodeHistory query.
 
 import { formatActor } from '../../../../shared/activity/describe-record.ts';
+import { toLabelList } from '../../../../shared/labels.ts';
 import { externalActor } from '../../../audit/actor.ts';
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
@@ -87,8 +88,7 @@ const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').
       nullable: true,
       description:
         'For JOINED, the labels with which the node joined. Each one that Skep sets is also an entry.',
-      resolve: ({ details: { labels } }) =>
-        labels && Object.entries(labels).map(([key, value]) => ({ key, value })),
+      resolve: ({ details: { labels } }) => labels && toLabelList(labels),
     }),
     forced: t.boolean({
       nullable: true,

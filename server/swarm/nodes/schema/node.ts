@@ -1,5 +1,6 @@
 // The Node type and its nested types.
 
+import { toLabelList } from '../../../../shared/labels.ts';
 import { AuditRecordRef, readTargetAuditRecords } from '../../../audit/schema/record.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { eventCursorField, totalCountField } from '../../../graphql/pagination.ts';
@@ -23,8 +24,6 @@ export const LabelRef = builder.objectRef<{ key: string; value: string }>('Label
     value: t.exposeString('value', { description: 'Empty for a label without a value.' }),
   }),
 });
-export const toLabelList = (labels: Record<string, string>) =>
-  Object.entries(labels).map(([key, value]) => ({ key, value }));
 
 const ManagerStatusRef = builder
   .objectRef<NonNullable<NodeView['managerStatus']>>('ManagerStatus')

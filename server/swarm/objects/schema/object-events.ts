@@ -1,12 +1,13 @@
 // Subscriptions for networks, secrets and configs that were added, removed or relabelled.
 
+import { toLabelList } from '../../../../shared/labels.ts';
 import { builder, deprecateId } from '../../../graphql/builder.ts';
 import {
   addChangeSubscription,
   type ChangeEvent,
   ChangeEventRef,
 } from '../../../operations/schema/events.ts';
-import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
+import { LabelRef } from '../../nodes/schema/node.ts';
 import type { ObjectKind, ObjectSnapshot } from '../object.ts';
 
 const addObjectSubscription = (name: 'Network' | 'Secret' | 'Config', description: string): void => {

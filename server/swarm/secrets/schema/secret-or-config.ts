@@ -1,10 +1,11 @@
 // The GraphQL types for secrets and configs.
 
 import type { UsingService } from '../../../../protocol/results/secrets.ts';
+import { toLabelList } from '../../../../shared/labels.ts';
 import { builder, deprecateId } from '../../../graphql/builder.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
 import { clusterField } from '../../clusters/schema/cluster.ts';
-import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
+import { LabelRef } from '../../nodes/schema/node.ts';
 import { findServicesUsing, rotationLabel, type SecretOrConfig } from '../secret-or-config.ts';
 
 /** Includes the services that were read together with the object, so that both describe the same moment. */

@@ -1,6 +1,6 @@
 // Finds out how an old task may be stopped: its grace period, and whether it shares its data with a successor.
 
-import { defaultStopGracePeriodNs } from '../../../../shared/service-defaults.ts';
+import { defaultStopGraceSeconds } from '../../../../shared/service-defaults.ts';
 import { getLastClusterId } from '../../../hosts/host.ts';
 import { formatMount } from '../../nodes/impact/local-data.ts';
 import type { OldTask, OldTaskReader } from '../../tasks/old-tasks.ts';
@@ -15,7 +15,7 @@ type Deps = { state: SwarmState; dataTracker: DataTracker };
 const unknownGraceSeconds = 60;
 
 const toGraceSeconds = (service: CachedService | null): number =>
-  Math.ceil(service ? (service.stopGraceSeconds ?? defaultStopGracePeriodNs / 1e9) : unknownGraceSeconds);
+  Math.ceil(service ? (service.stopGraceSeconds ?? defaultStopGraceSeconds) : unknownGraceSeconds);
 
 /** A stack that was removed and deployed again has new service ids, but the same volumes. */
 export const findServiceOfTask = (

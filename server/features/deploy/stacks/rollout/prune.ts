@@ -1,5 +1,7 @@
 // Removes the services that a stack no longer has: first if others need what they hold, and otherwise once the others
 // have succeeded.
+
+import { getStopGraceSeconds } from '../../../../../shared/service-defaults.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import type { Target } from '../../../../operations/operation.ts';
 import { skipTarget } from '../../../../operations/skip-targets.ts';
@@ -15,7 +17,6 @@ import { type SendContext, sendDeployCommand } from './send.ts';
 
 type PruneContext = SendContext & Pick<ExecutionContext, 'targets' | 'done'>;
 
-const defaultStopSeconds = 10;
 /** How long after its grace period a task may take to be reported as ended. */
 const stopMarginSeconds = 10;
 
@@ -46,9 +47,6 @@ const isHeldByTasks = ({ reason }: StackStep, spec: ServiceSpec): boolean => {
   return ports.length === 0 || ports.some(({ mode }) => mode === 'host');
 };
 
-const getStopSeconds = ({ TaskTemplate }: ServiceSpec): number =>
-  Number(TaskTemplate?.ContainerSpec?.StopGracePeriod ?? defaultStopSeconds * 1e9) / 1e9;
-
 /** A successor can retry until a port or a reservation is free, so this wait ends with the grace period. */
 const waitForRelease = async (
   context: ExecutionContext,
@@ -62,7 +60,7 @@ const waitForRelease = async (
     return state === 'SUCCEEDED' && service && step && isHeldByTasks(step, service.spec) ? [service] : [];
   });
   if (awaited.length === 0) return;
-  const seconds = Math.max(...awaited.map(({ spec }) => getStopSeconds(spec))) + stopMarginSeconds;
+  const seconds = Math.max(...awaited.map(({ spec }) => getStopGraceSeconds(spec))) + stopMarginSeconds;
   const stoppedAt = computeDeadline(run.clock, run.clock.now(), seconds);
   const serviceIds = new Set(awaited.map(({ id }) => id));
   await waitForRemovedTasks(

@@ -41,7 +41,7 @@ const mayStartTasks = ({ read, spec, replacesAll }: ServiceChange): boolean => {
   );
 };
 
-const listHostnames = (nodes: readonly NodeObservation[]): string =>
+export const formatHostnames = (nodes: readonly { hostname: string }[]): string =>
   formatSortedNames(nodes.map(({ hostname }) => hostname));
 
 const warnAboutVolume = (
@@ -59,12 +59,14 @@ const warnAboutVolume = (
   const missing = isDeclaredShared || device !== null ? [] : eligible.filter((node) => !findVolume(node));
   if (local.length + missing.length === 0) return [];
   const differences = [
-    ...(local.length > 0 ? [`local on ${listHostnames(local)}`] : []),
-    ...(missing.length > 0 ? [`missing on ${listHostnames(missing)}, where Docker creates a local one`] : []),
+    ...(local.length > 0 ? [`local on ${formatHostnames(local)}`] : []),
+    ...(missing.length > 0
+      ? [`missing on ${formatHostnames(missing)}, where Docker creates a local one`]
+      : []),
   ];
   const { id, name } = service;
   const title = `${name} may start without its shared storage`;
-  const detail = `the volume ${source} is shared storage on ${listHostnames(shared)}, but ${differences.join(' and ')}`;
+  const detail = `the volume ${source} is shared storage on ${formatHostnames(shared)}, but ${differences.join(' and ')}`;
   const step = nextStep(
     `Give the volume the same driver and options on every node that may run ${name}. See them on ${shared[0].hostname}`,
     sh`docker volume inspect ${source}`,

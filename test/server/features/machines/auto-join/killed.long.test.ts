@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { restartKilledServer } from '../../../../support/kill-at-failpoint.ts';
-import { waitForAgents } from '../../../../support/operations.ts';
+import { waitForAgents, waitUntilIdle } from '../../../../support/operations.ts';
 import { until } from '../../../../support/until.ts';
 import { type LineFixture, startLineFixture } from './fixture.ts';
 
@@ -38,17 +38,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const waitUntilIdle = () =>
-  until(async () => {
-    const { operations } = await fixture.system.graphql(
-      '{ operations(first: 5) { edges { node { endedAt } } } }',
-    );
-    return operations.edges.every(({ node }: any) => node.endedAt !== null);
-  }, 'no operation is open');
-
 it.each(serverFailpoints)('joins once if the server stops at %s', async (failpoint) => {
   const { system } = fixture;
-  await waitUntilIdle();
+  await waitUntilIdle(system);
   const [line, host] = [await fixture.createLine(), fixture.takeMachine()];
   writeFileSync(failpoints, failpoint);
   const agent = await fixture.boot(host, line);

@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../../../support/at.ts';
 import type { DataSwarm } from '../../../../../support/data-swarm.ts';
 import { listCommands, startDataSwarm } from '../../../../../support/data-swarm.ts';
+import { waitUntilIdle } from '../../../../../support/operations.ts';
 import { toPinConstraint } from '../../../../../support/pin-fixture.ts';
 import { createProblemLog } from '../../../../../support/problem-log.ts';
 import { createService, removeServices } from '../../../../../support/services.ts';
@@ -42,13 +43,6 @@ const waitUntilDown = (member: Member): Promise<unknown> =>
     const { node } = await swarm.system.graphql(`{ node(ref: "${getName(member)}") { status { state } } }`);
     return node.status.state === 'DOWN';
   }, 'the node is Down');
-const waitUntilIdle = (): Promise<unknown> =>
-  until(async () => {
-    const { operations } = await swarm.system.graphql(
-      '{ operations(filter: { open: true }) { edges { cursor } } }',
-    );
-    return operations.edges.length === 0;
-  }, 'no operation is open');
 const createWebService = async (name: string, constraint = 'node.role==worker'): Promise<void> => {
   await swarm.succeed('createService', { name, image: 'bb:1', constraints: [constraint] });
 };
@@ -86,7 +80,7 @@ describe('with one manager', () => {
   });
   afterAll(() => swarm?.system.stop());
   afterEach(async () => {
-    await waitUntilIdle();
+    await waitUntilIdle(swarm.system);
     await removeServices(manager.host);
     await until(async () => (await skep('service ls -q')).out.trim() === '', 'no service is left');
     await setAvailability('ACTIVE', home, other);
