@@ -18,6 +18,7 @@ import {
   testGossip,
 } from './network-check.ts';
 import { defaultWorkloadDeadlineSeconds, type MaintainedNode, type MaintenancePlan } from './plan.ts';
+import { formatRestartHint } from './restart-hint.ts';
 
 const maxPeers = 4;
 const pathIntervalMs = 3_000;
@@ -159,7 +160,7 @@ export const waitForPaths = async (
       throw new Failure(
         'NOT_BACK',
         `the network of ${name} did not come back within ${plan.backDeadlineSeconds} seconds${work.skipsDrain ? '' : ', so it stays in drain'}: ${reason}`,
-        `repair it, and test it with ${sh`skep preflight ${name}`}${work.skipsDrain ? '' : sh`; then run: skep node update --availability active ${name}`}. Start the maintenance again for the remaining nodes`,
+        formatRestartHint(`repair it, and test it with ${sh`skep preflight ${name}`}`, name, work),
       );
   });
   return !run.cancel.aborted;

@@ -12,6 +12,7 @@ import { extendAfterRestart } from '../../../swarm/drain/await-workload.ts';
 import { requireNode } from '../../../swarm/nodes/plan.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
+import { formatRestartHint } from './restart-hint.ts';
 
 const pollIntervalMs = 500;
 const engineTimeoutMs = 3_000;
@@ -101,7 +102,7 @@ export const createNotBackFailure = (
   new Failure(
     'NOT_BACK',
     `${name} did not come back within ${backDeadlineSeconds} seconds${work.skipsDrain ? '' : ' and stays in drain'}: ${reason}`,
-    `bring it back${work.skipsDrain ? '' : sh`, then run: skep node update --availability active ${name}`}. Start the maintenance again for the remaining nodes`,
+    formatRestartHint('bring it back', name, work),
   );
 
 /**

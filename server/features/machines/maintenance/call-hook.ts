@@ -29,13 +29,7 @@ export const callHook = async (
   const idempotencyKey = `${run.operation.id}:${nodeId}${event === 'RETURNED' ? ':return' : ''}`;
   const signal = AbortSignal.any([run.signal, run.cancel]);
   try {
-    const status = await deps.hooks.call(
-      hook,
-      idempotencyKey,
-      payload,
-      signal,
-      !plan.works[nodeId]?.skipsDrain,
-    );
+    const status = await deps.hooks.call(hook, idempotencyKey, payload, signal, plan.works[nodeId]);
     return `hook ${hook} answered ${status}`;
   } catch (error) {
     run.signal.throwIfAborted();

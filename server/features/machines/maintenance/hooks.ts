@@ -1,9 +1,9 @@
 // Calls the HTTP hooks from the server's configuration. Callers and records see only their names, never their
 // addresses.
 import { ProxyError } from '../../../../shared/proxy.ts';
-import { sh } from '../../../../shared/shell-quote.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { fetchWithProxy } from '../../../platform/proxy-fetch.ts';
+import { type DrainState, formatRestartHint } from './restart-hint.ts';
 
 export type HookEvent = 'DRAINED' | 'RETURNED';
 
@@ -40,7 +40,7 @@ export const createMaintenanceHooks = ({
     idempotencyKey: string,
     call: HookPayload,
     signal: AbortSignal,
-    isDrained = true,
+    drainState: DrainState = { earlier: 'ACTIVE' },
   ): Promise<number> => {
     const address = addresses.get(name);
     const hookFailure = (reason: string): Failure =>
@@ -52,10 +52,8 @@ export const createMaintenanceHooks = ({
           )
         : new Failure(
             'HOOK_FAILED',
-            `hook ${name} ${reason}; ${call.node.hostname} ${isDrained ? 'stays in drain' : 'was not drained'}`,
-            !isDrained
-              ? 'check the hook, then start the maintenance again'
-              : sh`check the hook, then run: skep node update --availability active ${call.node.hostname}; after that, start the maintenance again`,
+            `hook ${name} ${reason}; ${call.node.hostname} ${drainState.skipsDrain ? 'was not drained' : 'stays in drain'}`,
+            formatRestartHint('check the hook', call.node.hostname, drainState),
           );
     if (address === undefined) throw hookFailure('is no longer in the server’s configuration');
     const timeout = AbortSignal.timeout(timeoutSeconds * 1_000);

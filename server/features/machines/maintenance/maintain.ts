@@ -1,7 +1,6 @@
 // Maintains one node: drains it, waits for the go-ahead and its recovery, restores its availability and waits for
 // its services. Each phase is stored before it starts, so that the same phase resumes after a server restart.
 
-import { sh } from '../../../../shared/shell-quote.ts';
 import type { Run } from '../../../operations/action.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
@@ -33,6 +32,7 @@ import {
 } from './load-balancer.ts';
 import { addOutageAffinities } from './outage-affinities.ts';
 import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.ts';
+import { formatRestartHint } from './restart-hint.ts';
 
 /** The other nodes in progress may be why tasks fit nowhere, and the override would stop them. */
 const withConcurrencyHint = ({ operation }: Run, failure: Failure): Failure =>
@@ -57,7 +57,7 @@ const withRestartHint = ({ target, work }: MaintainedNode, failure: Failure): Fa
     ? new Failure(
         failure.code,
         failure.message,
-        sh`check why the tasks have not ended, then run: skep node update --availability ${work.earlier.toLowerCase()} ${target.name}. Start the maintenance again for the remaining nodes, with a longer drain deadline if the tasks need it`,
+        `${formatRestartHint('check why the tasks have not ended', target.name, work)}, with a longer drain deadline if the tasks need it`,
         { isRetryable: false },
       )
     : failure;

@@ -427,6 +427,25 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     }
   });
 
+  it.each([
+    ['ACTIVE', 'active'],
+    ['PAUSE', 'pause'],
+    ['DRAIN', null],
+  ])('advises restoring the earlier availability %s after a failure', async (availability, flagValue) => {
+    const nodes = [at(ids, 3)];
+    const { hostname } = at(system.members, 3).host;
+    await perform('setNodeAvailability', { cluster, nodes, availability });
+    hook.respondWith(500);
+    const { id } = await perform('rollMaintenance', { cluster, nodes, proceed: 'HOOK', hook: 'reboot' });
+    const { operation } = await system.graphql(
+      'query($id: ID!) { operation(id: $id) { targets { failure { code hint } } } }',
+      { id },
+    );
+    const restore = flagValue ? `, then run: skep node update --availability ${flagValue} ${hostname}` : '';
+    const hint = `check the hook${restore}. Start the maintenance again for the remaining nodes`;
+    expect(operation.targets).toEqual([{ failure: { code: 'HOOK_FAILED', hint } }]);
+  });
+
   it('RESTART: continues only after the engine was observed going offline and returning', async () => {
     const { id } = await roll({ nodes: [at(ids, 3)], proceed: 'RESTART' });
     await waits(id, [at(ids, 3)]);
