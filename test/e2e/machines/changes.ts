@@ -1,6 +1,12 @@
 // The test's own list of who changed what. It comes from the engines and from what the test did, never from Skep.
 import { type EngineState, findEngine, findNode, listNodeEngines, type SwarmNode } from './engine-state.ts';
-import { hasAbandonedNode, isEphemeral, isHoldOver, isRemovable, toLineAuthor } from './line-rules.ts';
+import {
+  hasAbandonedNode,
+  isEphemeral,
+  isHoldOver,
+  isRemovable,
+  toInstallCommandAuthor,
+} from './install-command-rules.ts';
 import { findMachine, findNodeMachine, type Machine, type Model } from './model.ts';
 import type { Author, NodeChange } from './past.ts';
 
@@ -68,7 +74,7 @@ const listJoinChanges = (subject: Subject, node: SwarmNode): NodeChange[] => {
   ];
 };
 
-/** Docker removes no manager, so one was demoted first. A decommission or a line also drains a node that runs. */
+/** Docker removes no manager, so one was demoted first. A decommission or an install command also drains a node that runs. */
 const listRemovalChanges = (subject: Subject, node: SwarmNode, isRunning: boolean): NodeChange[] => {
   const { mutation } = subject.author;
   const drains = isRunning && (mutation === 'decommissionNodes' || mutation === 'removeEphemeralHost');
@@ -107,7 +113,8 @@ const recordLeaves = ({ machines, changeList }: Model, state: EngineState, autho
     // An engine whose node was removed may drop it by itself.
     const isByAuthor = findNode(changeList.state, id) || author.mutation === 'leaveSwarm';
     const isReturn = author.actor.kind === 'INSTALL_LINE' && author.mutation === 'joinHosts';
-    const returnAuthor = isReturn && machine.line && toLineAuthor(machine.line, 'return');
+    const returnAuthor =
+      isReturn && machine.installCommand && toInstallCommandAuthor(machine.installCommand, 'return');
     const subject = toSubject(
       machine,
       { id, hostname: machine.hostname },
@@ -117,17 +124,18 @@ const recordLeaves = ({ machines, changeList }: Model, state: EngineState, autho
   }
 };
 
-/** A line acts by itself as soon as a step gives it a reason, so its changes can appear among those of the step. */
-const creditToLine = (model: Model, state: EngineState, change: NodeChange): NodeChange => {
+/** An install command acts by itself as soon as a step gives it a reason, so its changes can appear among those of the step. */
+const attributeToInstallCommand = (model: Model, state: EngineState, change: NodeChange): NodeChange => {
   const machine = findNodeMachine(model, change.nodeId);
-  if (!machine?.line || machine.lineNodeId !== change.nodeId) return change;
+  if (!machine?.installCommand || machine.autoJoinedNodeId !== change.nodeId) return change;
   if (change.kind === 'AVAILABILITY' && change.new === 'ACTIVE' && isHoldOver(model, state, machine))
-    return { ...change, author: toLineAuthor(machine.line, 'join') };
+    return { ...change, author: toInstallCommandAuthor(machine.installCommand, 'join') };
   const { state: previous } = model.changeList;
   if (change.kind !== 'REMOVED' || !isRemovable(model, previous, machine)) return change;
-  if (machine.power !== 'ON') return { ...change, author: toLineAuthor(machine.line, 'removal') };
+  if (machine.power !== 'ON')
+    return { ...change, author: toInstallCommandAuthor(machine.installCommand, 'removal') };
   return hasAbandonedNode(previous, machine)
-    ? { ...change, author: toLineAuthor(machine.line, 'abandonment') }
+    ? { ...change, author: toInstallCommandAuthor(machine.installCommand, 'abandonment') }
     : change;
 };
 
@@ -146,14 +154,15 @@ export const recordChanges = (model: Model, state: EngineState, author: Author):
     const nodeChanges = after
       ? listUpdateChanges(describe(before), before, after)
       : listRemovalChanges(describe(before), before, listNodeEngines(previous, before.id).length > 0);
-    changes.push(...nodeChanges.map((change) => creditToLine(model, state, change)));
+    changes.push(...nodeChanges.map((change) => attributeToInstallCommand(model, state, change)));
   }
   for (const node of state.nodes.filter(({ id }) => !findNode(previous, id))) {
     const subject = describe(node);
     changes.push(...listJoinChanges(subject, node));
-    // The line of an ephemeral host also gets a node that a user has joined with Skep.
+    // The install command of an ephemeral host also gets a node that a user has joined with Skep.
     const machine = findMachine(model, subject.hostId ?? '');
-    if (machine && isEphemeral(machine) && author.actor.kind === 'API_KEY') machine.lineNodeId = node.id;
+    if (machine && isEphemeral(machine) && author.actor.kind === 'API_KEY')
+      machine.autoJoinedNodeId = node.id;
   }
   changeList.state = state;
 };

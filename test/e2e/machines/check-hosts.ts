@@ -43,7 +43,7 @@ const checkHost = (model: Model, machine: Machine, host: Json | undefined): stri
       hostname,
       status: power === 'ON' ? 'CONNECTED' : 'DISCONNECTED',
       isRetired,
-      isEphemeral: machine.line?.isEphemeral === true,
+      isEphemeral: machine.installCommand?.isEphemeral === true,
       replacedIds,
       nodeIds: nodes.map(({ id }) => id),
     }),

@@ -111,9 +111,10 @@ const listUnreported = (model: Model, problems: readonly Problem[]): string[] =>
         ? `${machine.name} seems to replace ${old.name}`
         : [],
     ),
-    ...listRunning(model).flatMap(({ name, hold, lineNodeId }) =>
-      hold && !problems.some(({ kind, subject }) => kind === 'JOIN_HELD' && subject.subjectId === lineNodeId)
-        ? `the line keeps ${name} drained`
+    ...listRunning(model).flatMap(({ name, hold, autoJoinedNodeId }) =>
+      hold &&
+      !problems.some(({ kind, subject }) => kind === 'JOIN_HELD' && subject.subjectId === autoJoinedNodeId)
+        ? `the install command keeps ${name} drained`
         : [],
     ),
     ...listCopiedNodes(state).flatMap(({ id }) => {

@@ -4,14 +4,14 @@ import { waitUntilIdle } from '../../support/operations.ts';
 import type { Random } from '../../support/random.ts';
 import { until } from '../../support/until.ts';
 import { waitForExit } from './agents.ts';
-import { isHostListed, recordRemoval, waitForRemoval } from './await-lines.ts';
+import { isHostListed, recordRemoval, waitForRemoval } from './await-install-commands.ts';
 import { recordChanges } from './changes.ts';
 import { listAlarms } from './check-problems.ts';
 import { pollPauseMs } from './engine-state.ts';
+import { canPredictJoin, requireAutoJoin, waitForRevocationRefusal } from './install-command-join.ts';
+import { isEphemeral, isRemovable, toInstallCommandAuthor } from './install-command-rules.ts';
 import type { MachineLab } from './lab.ts';
-import { canPredictJoin, requireLineJoin, waitForRevocationRefusal } from './line-join.ts';
-import { isEphemeral, isRemovable, toLineAuthor } from './line-rules.ts';
-import { findMachine, type Line, listMembers, type Machine, type Model } from './model.ts';
+import { findMachine, type InstallCommand, listMembers, type Machine, type Model } from './model.ts';
 import { pick, pickPreferring } from './pick.ts';
 import { canFail, canStopNode, cutOff, destroyMember, powerOff, powerOn } from './power.ts';
 import { requireEffect } from './send-request.ts';
@@ -19,14 +19,19 @@ import { formatProblem, readSkepState } from './skep-state.ts';
 import type { Step, StepKind } from './step.ts';
 import { requireNone } from './violation.ts';
 
-/** It is well beyond the minute of the lines. */
+/** It is well beyond the minute of the install commands. */
 const keepMs = 80_000;
 const failpoints = ['audit.afterIntent', 'command.beforeSend', 'command.beforeResult', 'audit.beforeOutcome'];
 
-const listLineMembers = (model: Model) =>
+const listAutoJoinedMembers = (model: Model) =>
   listMembers(model).flatMap(({ machine, node }) =>
-    machine.line
-      ? { machine, node, line: machine.line, isKept: !isRemovable(model, model.state, machine) }
+    machine.installCommand
+      ? {
+          machine,
+          node,
+          installCommand: machine.installCommand,
+          isKept: !isRemovable(model, model.state, machine),
+        }
       : [],
   );
 
@@ -39,7 +44,7 @@ const runKillingServer = (lab: MachineLab, failpoint: string, action: () => Prom
 const requireQuietRemoval = async (lab: MachineLab, machine: Machine, lose: () => Promise<void>) => {
   const readAlarms = async () =>
     listAlarms(await readSkepState(lab.system.graphql)).filter(({ subject }) =>
-      [machine.hostId, machine.lineNodeId].includes(subject.subjectId ?? ''),
+      [machine.hostId, machine.autoJoinedNodeId].includes(subject.subjectId ?? ''),
     );
   const earlierIds = (await readAlarms()).map(({ id }) => id);
   await lose();
@@ -48,7 +53,7 @@ const requireQuietRemoval = async (lab: MachineLab, machine: Machine, lose: () =
       const found = (await readAlarms()).filter(({ id }) => !earlierIds.includes(id));
       return found.length > 0 || !(await isHostListed(lab, machine)) ? { alarms: found } : null;
     },
-    `the line removes ${machine.name}`,
+    `the install command removes ${machine.name}`,
     180_000,
     5 * pollPauseMs,
   );
@@ -61,7 +66,7 @@ const chooseLoss = (
   lose: (machine: Machine) => Promise<void>,
 ): Step | undefined => {
   const { model } = lab;
-  const candidates = listLineMembers(model).filter(
+  const candidates = listAutoJoinedMembers(model).filter(
     ({ machine, isKept }) => !isKept && canFail(model, machine),
   );
   const machine = pick(random, candidates)?.machine;
@@ -80,7 +85,12 @@ const chooseLoss = (
 };
 
 /** @param failpoint the server dies there. The command may then fail, but the leave must go on. */
-const leave = async (lab: MachineLab, machine: Machine, line: Line, failpoint?: string): Promise<string> => {
+const leave = async (
+  lab: MachineLab,
+  machine: Machine,
+  installCommand: InstallCommand,
+  failpoint?: string,
+): Promise<string> => {
   const { model } = lab;
   if (failpoint) {
     await runKillingServer(lab, failpoint, () => runLeave(machine.agent));
@@ -91,18 +101,25 @@ const leave = async (lab: MachineLab, machine: Machine, line: Line, failpoint?: 
     if (await isHostListed(lab, machine)) throw new Error(`host ${machine.name} is still listed: ${output}`);
   }
   await waitUntilIdle(lab.system);
-  const state = await requireEffect(lab, { leaves: [machine], nodes: { [machine.lineNodeId ?? '']: null } });
-  recordChanges(model, state, toLineAuthor(line, 'leave'));
+  const state = await requireEffect(lab, {
+    leaves: [machine],
+    nodes: { [machine.autoJoinedNodeId ?? '']: null },
+  });
+  recordChanges(model, state, toInstallCommandAuthor(installCommand, 'leave'));
   await lab.settle();
   recordRemoval(model, machine);
   await powerOff(machine);
   return failpoint ? `done, after a kill at ${failpoint}` : 'done';
 };
 
-const readmit = async (lab: MachineLab, machine: Machine, line: Line): Promise<string> => {
+const readmit = async (
+  lab: MachineLab,
+  machine: Machine,
+  installCommand: InstallCommand,
+): Promise<string> => {
   const isNameTaken = findMachine(lab.model, machine.name) !== undefined;
   await powerOn(machine);
-  if (line.isRevoked) return waitForRevocationRefusal(machine.agent).then(() => 'REFUSED REVOKED');
+  if (installCommand.isRevoked) return waitForRevocationRefusal(machine.agent).then(() => 'REFUSED REVOKED');
   const query = 'query($id: ID!) { host(id: $id) { name } }';
   const readHost = async () => (await lab.system.graphql(query, { id: machine.hostId })).host;
   const { name } = await until(readHost, 'the host is listed again', 120_000, pollPauseMs);
@@ -111,10 +128,10 @@ const readmit = async (lab: MachineLab, machine: Machine, line: Line): Promise<s
   machine.isRetired = machine.removal?.isTakenOut === true;
   machine.hasReturnedDrained = machine.removal?.isDrained === true;
   machine.removal = undefined;
-  return machine.isRetired ? 'STAYS_OUT' : requireLineJoin(lab, machine, line);
+  return machine.isRetired ? 'STAYS_OUT' : requireAutoJoin(lab, machine, installCommand);
 };
 
-/** The engine of a former manager leaves only by force, which a line does not use. */
+/** The engine of a former manager leaves only by force, which an install command does not use. */
 const canReturn = ({ power, removal, wasManagerWhenOff }: Machine): boolean =>
   (power === 'OFF' || power === 'CUT') && removal !== undefined && (removal.isTakenOut || !wasManagerWhenOff);
 
@@ -134,29 +151,30 @@ export const ephemeralStepKinds: Readonly<Record<string, StepKind>> = {
       const { model } = lab;
       const member = pick(
         random,
-        listLineMembers(model).filter(({ machine, isKept }) => !isKept && canStopNode(model, machine)),
+        listAutoJoinedMembers(model).filter(({ machine, isKept }) => !isKept && canStopNode(model, machine)),
       );
       if (!member) return undefined;
       const failpoint = random.pick(failpoints);
       return {
         description: member.machine.name,
-        script: (killsServer) => leave(lab, member.machine, member.line, killsServer ? failpoint : undefined),
+        script: (killsServer) =>
+          leave(lab, member.machine, member.installCommand, killsServer ? failpoint : undefined),
       };
     },
   },
 
-  // A host that its line has removed boots again, or its network is repaired.
+  // A host that its install command has removed boots again, or its network is repaired.
   readmit: {
     weight: 10,
     choose: (lab, random) => {
       const machine = pick(random, lab.model.machines.filter(canReturn));
-      const line = machine?.line;
-      if (!machine || !line || !canPredictJoin(lab.model)) return undefined;
+      const installCommand = machine?.installCommand;
+      if (!machine || !installCommand || !canPredictJoin(lab.model)) return undefined;
       return {
         description: `${machine.name} ${JSON.stringify(machine.removal)}`,
         script: async (killsServer) => {
           if (killsServer) await lab.withoutServer();
-          return readmit(lab, machine, line);
+          return readmit(lab, machine, installCommand);
         },
       };
     },
@@ -167,8 +185,8 @@ export const ephemeralStepKinds: Readonly<Record<string, StepKind>> = {
     weight: 2,
     isForLongRuns: true,
     choose: (lab, random) => {
-      const kept = listLineMembers(lab.model).filter(({ isKept }) => isKept);
-      const member = pickPreferring(random, kept, ({ line }) => line.isEphemeral);
+      const kept = listAutoJoinedMembers(lab.model).filter(({ isKept }) => isKept);
+      const member = pickPreferring(random, kept, ({ installCommand }) => installCommand.isEphemeral);
       return (
         member && {
           description: `${member.machine.name} (${member.node.role})`,
@@ -186,13 +204,13 @@ export const ephemeralStepKinds: Readonly<Record<string, StepKind>> = {
     },
   },
 
-  // Such a host is ephemeral, and stays off for longer than its line's time.
+  // Such a host is ephemeral, and stays off for longer than its install command's time.
   keep: {
     weight: 3,
     isForLongRuns: true,
     isOptional: true,
     choose: ({ model, system }, random) => {
-      const kept = listLineMembers(model).filter(
+      const kept = listAutoJoinedMembers(model).filter(
         ({ machine, isKept }) => isKept && isEphemeral(machine) && canFail(model, machine),
       );
       const member = pickPreferring(random, kept, ({ node }) => node.role === 'MANAGER');
@@ -202,7 +220,11 @@ export const ephemeralStepKinds: Readonly<Record<string, StepKind>> = {
           withoutSkep: () => destroyMember(model, member.machine),
           withServer: async () => {
             const endMs = system.now().getTime() + keepMs;
-            await until(() => system.now().getTime() > endMs, "the line's time has passed", 2 * keepMs);
+            await until(
+              () => system.now().getTime() > endMs,
+              "the install command's time has passed",
+              2 * keepMs,
+            );
           },
         }
       );

@@ -16,7 +16,7 @@ import { until } from '../../support/until.ts';
 import { type Agents, createAgents, waitForEnrolment } from './agents.ts';
 import { dockerAuthor, recordChanges } from './changes.ts';
 import { readEngineStateAtRest } from './engine-state.ts';
-import { isEphemeral } from './line-rules.ts';
+import { isEphemeral } from './install-command-rules.ts';
 import {
   listRunning,
   listRunningHosts,
@@ -134,7 +134,7 @@ export const withMachineLab = async <T>(
     const state = await readEngineStateAtRest(listRunningHosts({ machines }), null);
     const model: Model = {
       machines,
-      lines: [],
+      installCommands: [],
       state,
       homes: new Map(),
       staleHomes: new Map(),

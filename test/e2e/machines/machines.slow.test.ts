@@ -3,8 +3,9 @@ import { expect, it } from 'vitest';
 import { printTable } from '../../../lab/print-table.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { testSeed } from '../../support/random.ts';
+import { isLongRun, listRequiredKinds, toChangeKey } from './coverage.ts';
 import { playRebuild } from './rebuild.ts';
-import { isLongRun, listRequiredKinds, runMachines } from './run.ts';
+import { runMachines } from './run.ts';
 import { stepKinds } from './steps.ts';
 
 const minSteps = Number(process.env.SKEP_MACHINE_STEPS ?? 1);
@@ -31,7 +32,7 @@ it(
     const print = (line: string): void => void process.stdout.write(`${line}\n`);
     const counts = await runMachines({ engines, seed: testSeed, minSteps, print });
     printTable(['steps', 'count'], [...counts].map(([name, count]) => [name, String(count)]).sort(), print);
-    const changeNames = isLongRun(minSteps) ? changeSources.map((source) => `changes by ${source}`) : [];
+    const changeNames = isLongRun(minSteps) ? changeSources.map(toChangeKey) : [];
     expect([...counts.keys()]).toEqual(
       expect.arrayContaining([...listRequiredKinds(minSteps), ...changeNames]),
     );

@@ -17,7 +17,7 @@ import {
 import type { BlindMoment, NodeChange, PowerFailure } from './past.ts';
 
 /** An install command that joins its hosts. An ephemeral one removes them after a minute. */
-export type Line = Pick<NodeSettings, 'labels' | 'availability'> & {
+export type InstallCommand = Pick<NodeSettings, 'labels' | 'availability'> & {
   id: string;
   name: string | null;
   secret: string;
@@ -25,13 +25,13 @@ export type Line = Pick<NodeSettings, 'labels' | 'availability'> & {
   isRevoked: boolean;
 };
 
-/** Only a machine that booted with such a line has these. */
-type LineHost = {
-  line?: Line;
-  lineAgent?: StartedAgent;
-  /** The node that the line made last. */
-  lineNodeId?: string | undefined;
-  /** Set while the line keeps that node drained: for these waiting services, or else for its hostname. */
+/** Only a machine that booted with such an install command has these. */
+type InstallCommandHost = {
+  installCommand?: InstallCommand;
+  installedAgent?: StartedAgent;
+  /** The node that the install command made last. */
+  autoJoinedNodeId?: string | undefined;
+  /** Set while the install command keeps that node drained: for these waiting services, or else for its hostname. */
   hold?: { services: string[] } | undefined;
   /** Set while the host is removed and may return. */
   removal?: { isDrained: boolean; isTakenOut: boolean } | undefined;
@@ -40,7 +40,7 @@ type LineHost = {
 
 /** One installation of a machine, which is one host in Skep. A blank disk begins another one. */
 export type Machine = Member &
-  LineHost & {
+  InstallCommandHost & {
     /** The host's name in Skep. */
     name: string;
     hostname: string;
@@ -76,7 +76,7 @@ type ChangeList = {
 
 export type Model = {
   machines: Machine[];
-  lines: Line[];
+  installCommands: InstallCommand[];
   /** The engines when they were last at rest. */
   state: EngineState;
   /** The machine that has the data of each service. */
@@ -210,9 +210,9 @@ export const mayMissRaftGroupUnnoticed = (model: Model, node: SwarmNode): boolea
 
 /** A hold ends when the node is no longer drained, or a user has taken the host out or made it a replacement. */
 const isStillHeld = (state: EngineState, machine: Machine): boolean =>
-  findNode(state, machine.lineNodeId)?.availability === 'DRAIN' &&
+  findNode(state, machine.autoJoinedNodeId)?.availability === 'DRAIN' &&
   machine.replacedIds.length === 0 &&
-  (machine.power !== 'ON' || findRunningNode(state, machine)?.id === machine.lineNodeId);
+  (machine.power !== 'ON' || findRunningNode(state, machine)?.id === machine.autoJoinedNodeId);
 
 /** Advances the model to a new state of the engines. */
 export const recordState = (model: Model, state: EngineState): void => {

@@ -9,8 +9,8 @@ import {
   listNodeEngines,
   readEngineStateAtRest,
 } from './engine-state.ts';
+import { isEphemeral } from './install-command-rules.ts';
 import type { MachineLab } from './lab.ts';
-import { isEphemeral } from './line-rules.ts';
 import {
   findMachine,
   findNodeMachine,
@@ -187,7 +187,7 @@ export const canFollow = (model: Model, advice: Advice): boolean => {
   if (!command || hasNoEffect(command) || dryRunOnlyPattern.test(command)) return false;
   // The model does not know the labels and constraints of pins.
   if (advice.command.includes('skep service pin ') || movePattern.test(command)) return false;
-  // The model does not know whose data is given up, and so whether a line may then remove that host.
+  // The model does not know whose data is given up, and so whether an install command may then remove that host.
   if (
     givesUpDataPattern.test(advice.command) &&
     model.machines.some((other) => isEphemeral(other) && other.hasData)

@@ -39,7 +39,7 @@ const toParentRequest = (
 };
 
 /** The host of an install command can choose its name, so a document names it by its id. */
-const toFleetHost = ({ line, hostId, name }: Machine): string => (line ? hostId : name);
+const toFleetHost = ({ installCommand, hostId, name }: Machine): string => (installCommand ? hostId : name);
 
 const getValue = (node: SwarmNode, { labelKey }: NodeChange): string | null =>
   labelKey === null ? node.availability : (node.labels[labelKey] ?? null);

@@ -8,7 +8,7 @@ export type Author = {
   reason: string | null;
   mutation: string | null;
   operationId?: string;
-  /** The agent was killed during a line's join, which a later operation has finished. */
+  /** The agent was killed during an install command's join, which a later operation has finished. */
   isInterrupted?: boolean;
 };
 

@@ -1,7 +1,7 @@
-// Takes one step, in one of the ways in which it can happen, and then runs all checks.
+// Takes one step, in one of the execution modes, and then runs all checks.
 import type { Random } from '../../support/random.ts';
 import { until } from '../../support/until.ts';
-import { awaitLines } from './await-lines.ts';
+import { awaitInstallCommands } from './await-install-commands.ts';
 import { recordPauseInGap } from './changes.ts';
 import { checkEmptyStarts, listEmptyPlacements, listUnstableServices } from './check-data.ts';
 import { checkHosts, checkNodes } from './check-hosts.ts';
@@ -26,7 +26,7 @@ import type { Step } from './step.ts';
 import { requireNone } from './violation.ts';
 import { updateWithDocker } from './with-docker.ts';
 
-export const ways = [
+export const executionModes = [
   'with Skep',
   'with a weak key',
   'server killed during it',
@@ -34,11 +34,11 @@ export const ways = [
   'without Skep',
   'while the server is down',
 ] as const;
-export type Way = (typeof ways)[number];
+export type ExecutionMode = (typeof executionModes)[number];
 
 /** `play` and `follow` throw an Error at a violation, and otherwise return the result in a few words. */
 export type Player = {
-  play(step: Step, way: Way, random: Random): Promise<string>;
+  play(step: Step, mode: ExecutionMode, random: Random): Promise<string>;
   follow(advice: Advice): Promise<string>;
   /** Returns the next steps that a person could take now. */
   listAdvice(): Advice[];
@@ -48,10 +48,10 @@ export type Player = {
 /** After a restart, the server presumes for 30 seconds that the problems of hosts persist. */
 const agreementTimeoutMs = 60_000;
 
-export const restartsServer = (way: Way): boolean => way.includes('server');
+export const restartsServer = (mode: ExecutionMode): boolean => mode.includes('server');
 
-export const isWithoutSkep = (way: Way): boolean =>
-  way === 'without Skep' || way === 'while the server is down';
+export const isWithoutSkep = (mode: ExecutionMode): boolean =>
+  mode === 'without Skep' || mode === 'while the server is down';
 
 /** The order of problems depends on times and ids, which a seed does not repeat. */
 const toSortKey = ({ code, machine, text, command }: Advice): string =>
@@ -133,7 +133,7 @@ export const createPlayer = async (lab: MachineLab): Promise<Player> => {
     const startedAt = system.now();
     const result = await action();
     await lab.settle();
-    await awaitLines(lab);
+    await awaitInstallCommands(lab);
     problems = await waitForAgreement(ended);
     recordPowerFailures(model, startedAt);
     await checkPast(lab.settle);
@@ -154,21 +154,21 @@ export const createPlayer = async (lab: MachineLab): Promise<Player> => {
 
   const take = async (
     { request, withoutSkep, withServer, script }: Step,
-    way: Way,
+    mode: ExecutionMode,
     random: Random,
   ): Promise<string> => {
-    if (script) return script(restartsServer(way));
-    if (!request || isWithoutSkep(way)) {
-      await (way === 'while the server is down'
+    if (script) return script(restartsServer(mode));
+    if (!request || isWithoutSkep(mode)) {
+      await (mode === 'while the server is down'
         ? lab.withoutServer(() => pauseBriefly(lab).then(withoutSkep))
         : withoutSkep?.());
       await withServer?.();
       return 'done';
     }
-    if (way === 'server killed before it') await lab.withoutServer();
+    if (mode === 'server killed before it') await lab.withoutServer();
     const { outcome, key } = await sendRequest(lab, request, random, {
-      usesWeakKey: way === 'with a weak key',
-      killsServer: way === 'server killed during it',
+      usesWeakKey: mode === 'with a weak key',
+      killsServer: mode === 'server killed during it',
       // The steps of a replacement are about the new node, so they are tried only afterwards.
       onDryRun: async (dryRun, dryRunKey) => {
         if (request.mutation !== 'replaceHost' || dryRun.failure)
@@ -183,7 +183,7 @@ export const createPlayer = async (lab: MachineLab): Promise<Player> => {
   };
 
   return {
-    play: (step, way, random) => runAndCheck(!isWithoutSkep(way), () => take(step, way, random)),
+    play: (step, mode, random) => runAndCheck(!isWithoutSkep(mode), () => take(step, mode, random)),
     follow: (advice) => {
       laterAdvice = laterAdvice.filter((other) => other !== advice);
       const follow = (): Promise<string> => followAdvice(lab, advice).then(() => 'done');

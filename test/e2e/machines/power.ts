@@ -7,7 +7,7 @@ import {
   listManagers,
   waitForCertificate,
 } from './engine-state.ts';
-import { isEphemeral } from './line-rules.ts';
+import { isEphemeral } from './install-command-rules.ts';
 import { findNodeMachine, findRunningNode, type Machine, type Model } from './model.ts';
 
 /** The loss of the majority has tests of its own. */
@@ -43,21 +43,21 @@ export const destroyMember = async ({ state }: Model, machine: Machine): Promise
 /** The machine keeps running, but reaches neither the managers nor the server. */
 export const cutOff = async (machine: Machine): Promise<void> => {
   machine.power = 'CUT';
-  machine.lineAgent?.proxy.refuse(true);
-  machine.lineAgent?.proxy.reset();
+  machine.installedAgent?.proxy.refuse(true);
+  machine.installedAgent?.proxy.reset();
   await machine.host.cut();
 };
 
-const reconnect = async ({ host, lineAgent }: Machine): Promise<void> => {
+const reconnect = async ({ host, installedAgent }: Machine): Promise<void> => {
   await host.heal();
-  lineAgent?.proxy.heal();
+  installedAgent?.proxy.heal();
 };
 
 /** Ends a power failure or a cut. */
 export const powerOn = async (machine: Machine): Promise<void> => {
   if (machine.power === 'CUT') await reconnect(machine);
   else {
-    if (machine.lineAgent) machine.lineAgent.env.SKEP_AGENT_BOOT_ID = randomUUID();
+    if (machine.installedAgent) machine.installedAgent.env.SKEP_AGENT_BOOT_ID = randomUUID();
     await machine.host.start();
     await machine.agent.start();
   }

@@ -7,8 +7,8 @@ import type { Random } from '../../support/random.ts';
 import { recordChanges } from './changes.ts';
 import { checkEffect, checkRefusal } from './check-outcome.ts';
 import { type EngineState, findNode, readEngineState } from './engine-state.ts';
+import { findHeldForData, isHoldOver } from './install-command-rules.ts';
 import type { MachineLab } from './lab.ts';
-import { findHeldForData, isHoldOver } from './line-rules.ts';
 import { listRunningHosts } from './model.ts';
 import type { Request } from './requests.ts';
 import { type Outcome, outcomeFields } from './skep-state.ts';
@@ -70,8 +70,8 @@ export const requireEffect = async (
 ): Promise<EngineState> => {
   const state = await readEngineState(listRunningHosts(model), model.state);
   const held = findHeldForData(model);
-  // If the effect ends a hold, the line may already have activated that node.
-  const node = held && isHoldOver(model, state, held) ? findNode(state, held.lineNodeId) : undefined;
+  // If the effect ends a hold, the install command may already have activated that node.
+  const node = held && isHoldOver(model, state, held) ? findNode(state, held.autoJoinedNodeId) : undefined;
   const nodes = {
     ...(node?.availability === 'ACTIVE' && { [node.id]: { availability: 'ACTIVE' } }),
     ...effect.nodes,

@@ -4,7 +4,7 @@ import type { MachineLab } from './lab.ts';
 import type { Machine } from './model.ts';
 import type { Request } from './requests.ts';
 
-/** A step has a script, or at least one of the two other ways to take it. */
+/** A step has a script, or at least one of `request` and `withoutSkep`. */
 export type Step = {
   description: string;
   /** A long run prefers to hit the host of an install command once with each kind that names its machine. */

@@ -8,9 +8,9 @@ import {
   waitForCertificate,
 } from './engine-state.ts';
 import { ephemeralStepKinds } from './ephemeral-steps.ts';
+import { findHeldForData } from './install-command-rules.ts';
+import { installCommandStepKinds } from './install-command-steps.ts';
 import type { MachineLab } from './lab.ts';
-import { findHeldForData } from './line-rules.ts';
-import { lineStepKinds } from './line-steps.ts';
 import { maintenanceStepKinds } from './maintenance-steps.ts';
 import {
   findNodeMachine,
@@ -239,7 +239,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
 
   ...maintenanceStepKinds,
   ...parentStepKinds,
-  ...lineStepKinds,
+  ...installCommandStepKinds,
   ...ephemeralStepKinds,
 
   rename: {
@@ -340,7 +340,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       );
       const copy = pick(random, listFree(model));
       if (!original || !copy || listCopiedNodes(model.state).length > 0) return undefined;
-      // The model could not predict when a line must end that hold.
+      // The model could not predict when an install command must end that hold.
       if (findHeldForData(model)) return undefined;
       return {
         description: `${original.machine.name} onto ${copy.name}`,

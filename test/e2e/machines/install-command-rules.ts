@@ -9,7 +9,7 @@ import {
 } from './engine-state.ts';
 import {
   findNodeMachine,
-  type Line,
+  type InstallCommand,
   listEmptyStarts,
   listKnownMachines,
   type Machine,
@@ -17,7 +17,7 @@ import {
 } from './model.ts';
 import type { Author } from './past.ts';
 
-const lineActions = {
+const installCommandActions = {
   join: { mutation: 'joinHosts', reason: null },
   removal: { mutation: 'removeEphemeralHost', reason: 'it has been gone for 1 minute' },
   abandonment: { mutation: 'removeEphemeralHost', reason: 'its engine has left the swarm' },
@@ -25,34 +25,37 @@ const lineActions = {
   return: { mutation: 'leaveSwarm', reason: 'the host has returned, and its old node was removed' },
 };
 
-export const toLineAuthor = ({ id, name }: Line, action: keyof typeof lineActions): Author => ({
+export const toInstallCommandAuthor = (
+  { id, name }: InstallCommand,
+  action: keyof typeof installCommandActions,
+): Author => ({
   actor: { kind: 'INSTALL_LINE', name: `line:${name ?? id}` },
-  ...lineActions[action],
+  ...installCommandActions[action],
 });
 
 export const isEphemeral = (machine: Machine | undefined): boolean =>
-  machine?.line?.isEphemeral === true && !machine.isForgotten;
+  machine?.installCommand?.isEphemeral === true && !machine.isForgotten;
 
 /**
- * Whether its line removes the host when it is gone, and lets it leave. That holds from the end of its join, and a task
+ * Whether its install command removes the host when it is gone, and lets it leave. That holds from the end of its join, and a task
  * with a volume counts as data whether or not Skep has scanned it.
  */
 export const isRemovable = ({ changeList }: Model, state: EngineState, machine: Machine): boolean => {
   const currentId = changeList.nodeIds.get(machine);
-  const hasForeignNode = currentId !== machine.lineNodeId && findNode(state, currentId) !== undefined;
+  const hasForeignNode = currentId !== machine.autoJoinedNodeId && findNode(state, currentId) !== undefined;
   return (
     isEphemeral(machine) &&
     !machine.hasData &&
     !hasForeignNode &&
-    findNode(state, machine.lineNodeId)?.role !== 'MANAGER'
+    findNode(state, machine.autoJoinedNodeId)?.role !== 'MANAGER'
   );
 };
 
-/** Whether the machine runs, and its engine has left the node of its line, which the swarm still lists. */
+/** Whether the machine runs, and its engine has left the node of its install command, which the swarm still lists. */
 export const hasAbandonedNode = (state: EngineState, machine: Machine): boolean =>
   machine.power === 'ON' &&
   findEngine(state, machine.host)?.isInSwarm === false &&
-  findNode(state, machine.lineNodeId) !== undefined;
+  findNode(state, machine.autoJoinedNodeId) !== undefined;
 
 const hasPermanentNamesake = (model: Model, state: EngineState, node: SwarmNode): boolean =>
   state.nodes.some(
@@ -60,7 +63,7 @@ const hasPermanentNamesake = (model: Model, state: EngineState, node: SwarmNode)
       id !== node.id && hostname === node.hostname && !isEphemeral(findNodeMachine(model, id)),
   );
 
-/** Returns why the line must leave this node drained, if it must. */
+/** Returns why the install command must leave this node drained, if it must. */
 export const predictHold = (model: Model, machine: Machine, node: SwarmNode): Machine['hold'] => {
   if (node.availability !== 'ACTIVE') return undefined;
   if (hasPermanentNamesake(model, model.state, node)) return { services: [] };
@@ -72,10 +75,15 @@ export const predictHold = (model: Model, machine: Machine, node: SwarmNode): Ma
 export const findHeldForData = (model: Model): Machine | undefined =>
   listKnownMachines(model).find(({ hold }) => hold !== undefined && hold.services.length > 0);
 
-/** Whether the line activates the held node. It looks only at nodes, so it is also right while tasks still move. */
+/** Whether the install command activates the held node. It looks only at nodes, so it is also right while tasks still move. */
 export const isHoldOver = (model: Model, state: EngineState, machine: Machine): boolean => {
-  const node = findNode(state, machine.lineNodeId);
-  if (!node || machine !== findHeldForData(model) || machine.power !== 'ON' || machine.line?.isRevoked)
+  const node = findNode(state, machine.autoJoinedNodeId);
+  if (
+    !node ||
+    machine !== findHeldForData(model) ||
+    machine.power !== 'ON' ||
+    machine.installCommand?.isRevoked
+  )
     return false;
   return (
     !hasPermanentNamesake(model, state, node) &&
@@ -90,7 +98,7 @@ export const isHoldOver = (model: Model, state: EngineState, machine: Machine): 
 /** Returns what a user has decided about the host's node, which its return must not undo. */
 export const readUserDecisions = ({ changeList }: Model, machine: Machine): Machine['removal'] => {
   const changes = changeList.changes.filter(
-    ({ nodeId, author }) => nodeId === machine.lineNodeId && author.actor.kind !== 'INSTALL_LINE',
+    ({ nodeId, author }) => nodeId === machine.autoJoinedNodeId && author.actor.kind !== 'INSTALL_LINE',
   );
   const availability = changes.findLast(({ kind }) => kind === 'AVAILABILITY')?.new;
   return {

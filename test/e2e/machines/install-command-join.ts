@@ -7,9 +7,9 @@ import { until } from '../../support/until.ts';
 import { recordChanges } from './changes.ts';
 import { checkEffect } from './check-outcome.ts';
 import { findEngine, listCopiedNodes, pollPauseMs, readEngineState } from './engine-state.ts';
+import { findHeldForData, predictHold, toInstallCommandAuthor } from './install-command-rules.ts';
 import type { MachineLab } from './lab.ts';
-import { findHeldForData, predictHold, toLineAuthor } from './line-rules.ts';
-import { type Line, listRunningHosts, type Machine, type Model, toFutureNode } from './model.ts';
+import { type InstallCommand, listRunningHosts, type Machine, type Model, toFutureNode } from './model.ts';
 import { readHistory } from './skep-history.ts';
 import { requireNone } from './violation.ts';
 
@@ -24,7 +24,11 @@ const readJoinStatus = ({ stateDir }: AgentProcess): string =>
   /^join (.*)$/m.exec(readFileSync(join(stateDir, 'connection-status'), 'utf8'))?.[1] ?? 'waiting';
 
 export const waitForRevocationRefusal = ({ logPath }: AgentProcess): Promise<boolean> =>
-  until(() => /revoked/.test(readLog(logPath)), 'the agent logs that its line is revoked', timeoutMs);
+  until(
+    () => /revoked/.test(readLog(logPath)),
+    'the agent logs that its install command is revoked',
+    timeoutMs,
+  );
 
 /** Whether the operation gave up before the killed agent was back depends on timing. */
 const hasJoinGivenUp = async ({ system }: MachineLab, { hostId }: Machine): Promise<boolean> => {
@@ -35,16 +39,16 @@ const hasJoinGivenUp = async ({ system }: MachineLab, { hostId }: Machine): Prom
   return operation.state !== 'SUCCEEDED';
 };
 
-/** Requires exactly one new node: a worker with the line's labels. @returns the result in a few words. */
-export const requireLineJoin = async (
+/** Requires exactly one new node: a worker with the install command's labels. @returns the result in a few words. */
+export const requireAutoJoin = async (
   lab: MachineLab,
   machine: Machine,
-  line: Line,
+  installCommand: InstallCommand,
   wasAgentKilled = false,
 ): Promise<string> => {
   const { model } = lab;
-  const availability = machine.hasReturnedDrained ? 'DRAIN' : line.availability;
-  const requested = { role: 'WORKER', availability, labels: line.labels };
+  const availability = machine.hasReturnedDrained ? 'DRAIN' : installCommand.availability;
+  const requested = { role: 'WORKER', availability, labels: installCommand.labels };
   const hold = predictHold(model, machine, toFutureNode(machine, requested));
   const effect = { joins: { machine, settings: hold ? { ...requested, availability: 'DRAIN' } : requested } };
   const requireJoined = async () => {
@@ -54,19 +58,22 @@ export const requireLineJoin = async (
   };
 
   // No install script waits for a returning host, and its status is still that of its earlier join.
-  if (machine.lineNodeId) await until(requireJoined, 'the host has joined again', timeoutMs, pollPauseMs);
+  if (machine.autoJoinedNodeId)
+    await until(requireJoined, 'the host has joined again', timeoutMs, pollPauseMs);
   else {
     await until(() => !readJoinStatus(machine.agent).startsWith('waiting'), 'the join has ended', timeoutMs);
     const status = readJoinStatus(machine.agent);
     if (!(hold ? /^failed .*stays drained/ : /^joined$/).test(status))
-      throw new Error(`the node must be ${hold ? 'held' : 'joined'}, but the line reports: ${status}`);
+      throw new Error(
+        `the node must be ${hold ? 'held' : 'joined'}, but the install command reports: ${status}`,
+      );
     await requireJoined();
   }
   await waitUntilIdle(lab.system);
   const state = await requireJoined();
   const isInterrupted = wasAgentKilled && (await hasJoinGivenUp(lab, machine));
-  recordChanges(model, state, { ...toLineAuthor(line, 'join'), isInterrupted });
-  machine.lineNodeId = findEngine(state, machine.host)?.nodeId ?? undefined;
+  recordChanges(model, state, { ...toInstallCommandAuthor(installCommand, 'join'), isInterrupted });
+  machine.autoJoinedNodeId = findEngine(state, machine.host)?.nodeId ?? undefined;
   machine.hold = hold;
   machine.hasJoinedWithDocker = false;
   return hold ? `HELD ${hold.services.length > 0 ? 'LOCAL_DATA' : 'NAME_TAKEN'}` : 'JOINED';

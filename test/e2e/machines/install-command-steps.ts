@@ -2,20 +2,20 @@
 import { createPerform } from '../../support/perform.ts';
 import type { Random } from '../../support/random.ts';
 import { type StartedAgent, waitForEnrolment, waitForExit } from './agents.ts';
+import { canPredictJoin, requireAutoJoin, waitForRevocationRefusal } from './install-command-join.ts';
 import type { MachineLab } from './lab.ts';
-import { canPredictJoin, requireLineJoin, waitForRevocationRefusal } from './line-join.ts';
-import { type Line, listNodes, type Machine, toMachine } from './model.ts';
+import { type InstallCommand, listNodes, type Machine, toMachine } from './model.ts';
 import { pick, pickLabels } from './pick.ts';
 import { erase, isErasable } from './power.ts';
 import { toLabelInputs } from './requests.ts';
 import type { Step, StepKind } from './step.ts';
 
-type LineSettings = Pick<Line, 'name' | 'labels' | 'availability' | 'isEphemeral'>;
+type InstallCommandSettings = Pick<InstallCommand, 'name' | 'labels' | 'availability' | 'isEphemeral'>;
 type Boot = {
   /** The machine that gets a blank disk. Without one, the lab gets another machine. */
   old: Machine | undefined;
   hostname: string | undefined;
-  line: Line | LineSettings;
+  installCommand: InstallCommand | InstallCommandSettings;
   agentFailpoint: string | undefined;
   serverFailpoint: string;
 };
@@ -34,7 +34,10 @@ const serverFailpoints = [
   'audit.beforeOutcome',
 ];
 
-const createLine = async ({ system, model }: MachineLab, settings: LineSettings): Promise<Line> => {
+const createInstallCommand = async (
+  { system, model }: MachineLab,
+  settings: InstallCommandSettings,
+): Promise<InstallCommand> => {
   const { name, labels, availability, isEphemeral } = settings;
   const { clusters } = await system.graphql('{ clusters { id } }');
   const { payload } = await createPerform(system.server.url, system.server.adminKey)('createEnrolment', {
@@ -47,38 +50,46 @@ const createLine = async ({ system, model }: MachineLab, settings: LineSettings)
       ephemeralMinutes: isEphemeral ? 1 : null,
     },
   });
-  const line = { ...settings, id: payload.enrolment.id, secret: payload.secret, isRevoked: false };
-  model.lines.push(line);
-  return line;
+  const installCommand = { ...settings, id: payload.enrolment.id, secret: payload.secret, isRevoked: false };
+  model.installCommands.push(installCommand);
+  return installCommand;
 };
 
 const boot = async (lab: MachineLab, options: Boot, killsServer: boolean): Promise<string> => {
   const { system, model, agents } = lab;
   const { old, hostname, agentFailpoint, serverFailpoint } = options;
-  const line = 'id' in options.line ? options.line : await createLine(lab, options.line);
+  const installCommand =
+    'id' in options.installCommand
+      ? options.installCommand
+      : await createInstallCommand(lab, options.installCommand);
   if (old) await erase(old);
   const host = old?.host ?? (await system.machines.addHost());
   if (hostname) await host.rename(hostname);
 
-  if (line.isRevoked) {
-    const { agent } = await agents.start(host, line.secret);
+  if (installCommand.isRevoked) {
+    const { agent } = await agents.start(host, installCommand.secret);
     await waitForRevocationRefusal(agent);
     model.machines.push({ ...toMachine({ host, agent, hostId: '' }, host.hostname), isForgotten: true });
     return 'REFUSED REVOKED';
   }
   const startAgent = (): Promise<StartedAgent> =>
-    agents.start(host, line.secret, killsServer ? undefined : agentFailpoint);
-  const lineAgent = killsServer
+    agents.start(host, installCommand.secret, killsServer ? undefined : agentFailpoint);
+  const installedAgent = killsServer
     ? await lab.killServerAt(serverFailpoint, async () => {
         const started = await startAgent();
         await waitForExit(system.server, `the server dies at ${serverFailpoint}`);
         return started;
       })
     : await startAgent();
-  const { member, name } = await waitForEnrolment(system, host, lineAgent.agent);
-  const machine = { ...toMachine(member, name), line, lineAgent };
+  const { member, name } = await waitForEnrolment(system, host, installedAgent.agent);
+  const machine = { ...toMachine(member, name), installCommand, installedAgent };
   model.machines.push(machine);
-  const result = await requireLineJoin(lab, machine, line, !killsServer && agentFailpoint !== undefined);
+  const result = await requireAutoJoin(
+    lab,
+    machine,
+    installCommand,
+    !killsServer && agentFailpoint !== undefined,
+  );
   const failpoint = killsServer ? serverFailpoint : agentFailpoint && `the agent's ${agentFailpoint}`;
   return `${result} as ${name}${failpoint ? `, after a kill at ${failpoint}` : ''}`;
 };
@@ -87,9 +98,14 @@ const chooseBoot = (lab: MachineLab, random: Random, isEphemeral: boolean): Step
   const { model, system } = lab;
   const old = pick(random, model.machines.filter(isErasable));
   if (!canPredictJoin(model) || (!old && system.machines.hosts.length >= maxEngines)) return undefined;
-  const lines = model.lines.filter((line) => line.isEphemeral === isEphemeral);
-  const line = pick(random, random.next() < 0.2 ? lines : lines.filter(({ isRevoked }) => !isRevoked)) ?? {
-    name: random.next() < 0.5 ? `pool${model.lines.length + 1}` : null,
+  const installCommands = model.installCommands.filter(
+    (installCommand) => installCommand.isEphemeral === isEphemeral,
+  );
+  const installCommand = pick(
+    random,
+    random.next() < 0.2 ? installCommands : installCommands.filter(({ isRevoked }) => !isRevoked),
+  ) ?? {
+    name: random.next() < 0.5 ? `pool${model.installCommands.length + 1}` : null,
     labels: { pool: isEphemeral ? 'spot' : 'web', ...pickLabels(random) },
     availability: random.next() < 0.15 ? 'DRAIN' : 'ACTIVE',
     isEphemeral,
@@ -100,16 +116,26 @@ const chooseBoot = (lab: MachineLab, random: Random, isEphemeral: boolean): Step
     namesake?.hostname ?? (old && random.next() < 0.5 ? `n${model.machines.length}` : undefined);
   // The first boot is part of every run, which a second process would slow down.
   const agentFailpoint =
-    model.lines.length > 0 && random.next() < 0.25 ? random.pick(agentFailpoints) : undefined;
-  const options = { old, hostname, line, agentFailpoint, serverFailpoint: random.pick(serverFailpoints) };
-  const settings = JSON.stringify({ hostname, availability: line.availability, labels: line.labels });
+    model.installCommands.length > 0 && random.next() < 0.25 ? random.pick(agentFailpoints) : undefined;
+  const options = {
+    old,
+    hostname,
+    installCommand,
+    agentFailpoint,
+    serverFailpoint: random.pick(serverFailpoints),
+  };
+  const settings = JSON.stringify({
+    hostname,
+    availability: installCommand.availability,
+    labels: installCommand.labels,
+  });
   return {
     description: `${old?.name ?? 'a new machine'} ${settings}`,
     script: (killsServer) => boot(lab, options, killsServer),
   };
 };
 
-export const lineStepKinds: Readonly<Record<string, StepKind>> = {
+export const installCommandStepKinds: Readonly<Record<string, StepKind>> = {
   boot: { weight: 3, isForLongRuns: true, choose: (lab, random) => chooseBoot(lab, random, false) },
 
   bootEphemeral: {
@@ -121,21 +147,21 @@ export const lineStepKinds: Readonly<Record<string, StepKind>> = {
   revoke: {
     weight: 1,
     choose: ({ model }, random) => {
-      const line = pick(
+      const installCommand = pick(
         random,
-        model.lines.filter(({ isRevoked }) => !isRevoked),
+        model.installCommands.filter(({ isRevoked }) => !isRevoked),
       );
       return (
-        line && {
-          description: line.name ?? line.id,
+        installCommand && {
+          description: installCommand.name ?? installCommand.id,
           request: {
             mutation: 'revokeEnrolment',
-            input: { id: line.id },
+            input: { id: installCommand.id },
             permissions: ['host:enrol'],
             refusals: [],
             effect: {},
             record: () => {
-              line.isRevoked = true;
+              installCommand.isRevoked = true;
             },
           },
         }
