@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { describe, expect, it, vi } from 'vitest';
 import { createProgram } from '../../cli/program.ts';
 import { commandAlternatives, findSubcommand, formatCommandPath } from '../../cli/suggest-command.ts';
+import { findUnknownWords } from '../support/find-unknown-words.ts';
 
 const program = await createProgram({
   exit: { status: 'succeeded' },
@@ -83,13 +84,7 @@ const expectValidCommands = (text: string): void => {
     const words = line.split(' ');
     const command = findCommand(words.slice(0, 2)) ?? findCommand(words.slice(0, 1));
     expect(leaves, line).toContain(command);
-    const flags = words
-      .filter((word) => word.startsWith('-'))
-      .flatMap((word) => (word.startsWith('--') ? word : [...word.slice(1)].map((letter) => `-${letter}`)));
-    expect(
-      command?.options.flatMap(({ long, short }) => [long, short]),
-      line,
-    ).toEqual(expect.arrayContaining(flags));
+    expect(findUnknownWords(program, `skep ${line}`), line).toEqual([]);
   }
 };
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { createProgram } from '../../../cli/program.ts';
-import { findSubcommand } from '../../../cli/suggest-command.ts';
+import { findUnknownWords } from '../../support/find-unknown-words.ts';
 
 const root = new URL('../../../', import.meta.url);
 const program = await createProgram({
@@ -11,26 +11,12 @@ const program = await createProgram({
   env: {},
 });
 
-/** Returns the subcommands and flags of a command line that `skep` does not have. */
-const findUnknownWords = (line: string): string[] => {
-  const words = line.split(' ').slice(1);
-  let command = program;
-  for (const word of words) {
-    if (command.commands.length === 0 || !/^[a-z]/.test(word)) break;
-    const subcommand = findSubcommand(command, word);
-    if (!subcommand) return [word];
-    command = subcommand;
-  }
-  const flags = ['--help', ...command.options.flatMap(({ long, short }) => [long, short])];
-  return words
-    .filter((word) => word.startsWith('-'))
-    .flatMap((word) => (word.startsWith('--') ? word : [...word.slice(1)].map((letter) => `-${letter}`)))
-    .filter((flag) => !flags.includes(flag));
-};
-
 it('finds a command or flag that does not exist', () => {
-  expect(findUnknownWords('skep node cordon web-1')).toEqual(['cordon']);
-  expect(findUnknownWords('skep exec -itz --no-such-flag web.2 sh')).toEqual(['-z', '--no-such-flag']);
+  expect(findUnknownWords(program, 'skep node cordon web-1')).toEqual(['cordon']);
+  expect(findUnknownWords(program, 'skep exec -itz --no-such-flag web.2 sh')).toEqual([
+    '-z',
+    '--no-such-flag',
+  ]);
 });
 
 it('the manual names only commands and flags that exist', () => {
@@ -41,7 +27,7 @@ it('the manual names only commands and flags that exist', () => {
     [...readFileSync(new URL(page, root), 'utf8').matchAll(/`(skep [^`\n]+)`/g)].map(([, line = '']) => ({
       page,
       line,
-      unknownWords: findUnknownWords(line),
+      unknownWords: findUnknownWords(program, line),
     })),
   );
   expect(commands.length).toBeGreaterThan(100);

@@ -74,7 +74,7 @@ const listJoinChanges = (subject: Subject, node: SwarmNode): NodeChange[] => {
   ];
 };
 
-/** Docker removes no manager, so one was demoted first. A decommission or an install command also drains a node that runs. */
+/** A removed manager was demoted first. A decommission or an install command also drains a running node. */
 const listRemovalChanges = (subject: Subject, node: SwarmNode, isRunning: boolean): NodeChange[] => {
   const { mutation } = subject.author;
   const drains = isRunning && (mutation === 'decommissionNodes' || mutation === 'removeEphemeralHost');
@@ -124,7 +124,7 @@ const recordLeaves = ({ machines, changeList }: Model, state: EngineState, autho
   }
 };
 
-/** An install command acts by itself as soon as a step gives it a reason, so its changes can appear among those of the step. */
+/** An install command acts as soon as a step gives it a reason, so its changes can appear among the step's. */
 const attributeToInstallCommand = (model: Model, state: EngineState, change: NodeChange): NodeChange => {
   const machine = findNodeMachine(model, change.nodeId);
   if (!machine?.installCommand || machine.autoJoinedNodeId !== change.nodeId) return change;

@@ -37,8 +37,8 @@ export const isEphemeral = (machine: Machine | undefined): boolean =>
   machine?.installCommand?.isEphemeral === true && !machine.isForgotten;
 
 /**
- * Whether its install command removes the host when it is gone, and lets it leave. That holds from the end of its join, and a task
- * with a volume counts as data whether or not Skep has scanned it.
+ * Whether its install command removes the host when it is gone, and lets it leave. That holds from the end of its
+ * join, and a task with a volume counts as data whether or not Skep has scanned it.
  */
 export const isRemovable = ({ changeList }: Model, state: EngineState, machine: Machine): boolean => {
   const currentId = changeList.nodeIds.get(machine);
@@ -75,7 +75,7 @@ export const predictHold = (model: Model, machine: Machine, node: SwarmNode): Ma
 export const findHeldForData = (model: Model): Machine | undefined =>
   listKnownMachines(model).find(({ hold }) => hold !== undefined && hold.services.length > 0);
 
-/** Whether the install command activates the held node. It looks only at nodes, so it is also right while tasks still move. */
+/** Whether the install command activates the held node. This ignores tasks, so it is right while they move. */
 export const isHoldOver = (model: Model, state: EngineState, machine: Machine): boolean => {
   const node = findNode(state, machine.autoJoinedNodeId);
   if (
