@@ -128,6 +128,12 @@ const stepLabels: Readonly<Record<string, string>> = {
   scaleService: 'scale service',
 } satisfies Partial<Record<MutationName, string>>;
 
+const mutationsWithStepTargets: readonly MutationName[] = ['applyFleet', 'undoOperation', 'replaceHost'];
+
+/** Whether each target of the action is a step. A step has no id if its object does not exist yet. */
+export const hasStepsAsTargets = (action: string): boolean =>
+  mutationsWithStepTargets.some((name) => name === action);
+
 /** Formats an operation's targets for a table cell. Long lists, such as those of a stack, are abbreviated. */
 export const formatTargets = (targets: readonly { name: string }[], action: string): string => {
   const names = targets.map(({ name }) => formatTargetName(name, action));

@@ -1,7 +1,7 @@
 // Formats the result of an operation for the terminal.
 
 import { toSingleLine } from '../../shared/printable.ts';
-import { formatAction, formatTargetName } from '../cli-wording.ts';
+import { formatAction, formatTargetName, hasStepsAsTargets } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
 import { formatServiceImpacts } from './format-impact.ts';
 import { capitalize } from './print.ts';
@@ -32,7 +32,8 @@ export const formatManagerLines = ({ impact }: OperationFieldsFragment): string[
 
 type Warning = OperationFieldsFragment['warnings'][number];
 
-const statesImpact = ({ code, message }: Warning, summary: string): boolean =>
+/** Whether the warning already says what the summary of a service's impact would repeat. */
+const coversSummary = ({ code, message }: Warning, summary: string): boolean =>
   code === 'SERVICE_STOPS' ||
   (code === 'LOCAL_DATA' && message.toLowerCase().includes(summary.toLowerCase()));
 
@@ -49,7 +50,9 @@ const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarni
     lines.push(`Standalone containers (not moved): ${impact.standaloneContainers}`);
   const services = (impact.services ?? []).map((service) =>
     hasWarnings &&
-    warnings.some((warning) => warning.target === service.serviceId && statesImpact(warning, service.summary))
+    warnings.some(
+      (warning) => warning.target === service.serviceId && coversSummary(warning, service.summary),
+    )
       ? { ...service, summary: 'see the warning' }
       : service,
   );
@@ -57,13 +60,10 @@ const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarni
   return lines;
 };
 
-/** Each target of these actions is a step, which has no id if its object does not exist yet. */
-const actionsWithSteps: readonly string[] = ['applyFleet', 'undoOperation', 'replaceHost'];
-
 /** Lists every step, and the resolved targets, because a short name can also be a prefix of another object's id. */
 const formatTargetLines = ({ targets, action }: OperationFieldsFragment): string[] =>
   targets
-    .filter(({ id }) => id !== null || actionsWithSteps.includes(action))
+    .filter(({ id }) => id !== null || hasStepsAsTargets(action))
     .map(
       ({ kind, id, name }) =>
         `${capitalize(kind)}: ${formatTargetName(name, action)}${id === null || id === name ? '' : ` (${id})`}`,
