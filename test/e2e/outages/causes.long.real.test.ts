@@ -264,10 +264,10 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
       ]);
     expect((await problems.runStep(find('done').nextStep)).out).toContain('done');
 
-    for (const name of ['zero', 'done'])
-      await succeed(
-        `service update --detach ${/--restart-condition \S+/.exec(find(name).cause)?.[0]} ${name}`,
-      );
+    for (const name of ['zero', 'done']) {
+      expect(find(name).cause).toContain('set its restart condition to on-failure');
+      await succeed(`service update --detach --restart-condition on-failure ${name}`);
+    }
     await succeed('service update --no-healthcheck sick');
     await problems.waitForNone();
     await cleanUp();
