@@ -13,7 +13,7 @@ import type { Session } from './session.ts';
 /** Returns null if the dry run could add nothing to the plan, or if the caller may only plan. */
 export const checkDeployment = async (
   session: Session,
-  { clusterWarnings, steps }: NonNullable<PlanStackQuery['planStack']>,
+  { clusterWarnings = [], steps }: NonNullable<PlanStackQuery['planStack']>,
   input: DeployStackInput,
   options: ActionOptions,
 ): Promise<OperationFieldsFragment | null> => {

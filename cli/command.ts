@@ -1,7 +1,9 @@
 // Helpers that define commands: their names, examples, common options and exit status.
+
 import type { Command } from 'commander';
 import { sessionEndedError, usageError } from './cli-error.ts';
 import { type ExitStatus, exitCodes } from './exit-codes.ts';
+import { guardNames } from './generated/guard-names.ts';
 import { restoreDashesInArguments, restoreDashesInOptions } from './leading-dashes.ts';
 import type { ActionOptions } from './run-action.ts';
 import { suggestServices, suggestStack } from './service-names.ts';
@@ -18,35 +20,9 @@ export type CommandHandler<Options> = (
   options: Options & ActionOptions,
 ) => Promise<ExitStatus>;
 
-/** The values that --override accepts. */
-export const guards = [
-  'ADDRESS_FAMILY',
-  'ADDRESS_NOT_LOCAL',
-  'CHANGED_SINCE',
-  'SERVICE_NOT_STORED',
-  'CLOCK_DIFFERENCE',
-  'COMMAND_RUNNING',
-  'CONCURRENT_DRAIN',
-  'HOSTS_SKEP',
-  'JOIN_ADDRESS_GONE',
-  'KERNEL_LACKS_ESP',
-  'LAST_ACTIVE_NODE',
-  'LOCAL_DATA',
-  'MAJORITY_RECOVERABLE',
-  'MANAGER_ADDRESS_TAKEN',
-  'MANAGER_OUTAGE',
-  'MEMBERS_LEFT_BEHIND',
-  'NO_FAULT_TOLERANCE',
-  'PORT_BLOCKED',
-  'PROTECTED_DATA',
-  'PROTECTED_SERVICE',
-  'UNREACHABLE_MANAGER',
-  'WORKLOAD_INCOMPLETE',
-] as const;
-
 export const parseGuards = (text: string, previous: string[] | undefined): string[] => [
   ...(previous ?? []),
-  ...text.split(',').map(parseEnum(...guards)),
+  ...text.split(',').map(parseEnum(...guardNames)),
 ];
 
 /** @param supportsTemplate whether the command accepts a Go template, as in the Docker CLI */

@@ -2,7 +2,6 @@
 import { type RootCommand, ShellCompDirective } from '@bomb.sh/tab';
 import tab from '@bomb.sh/tab/commander';
 import type { Command, Option } from 'commander';
-import { guards } from './command.ts';
 import { readContexts } from './contexts.ts';
 import {
   ChannelsDocument,
@@ -12,6 +11,7 @@ import {
   StackNamesDocument,
   WebhookNamesDocument,
 } from './generated/documents.ts';
+import { guardNames } from './generated/guard-names.ts';
 import { toKebabCase } from './output/format-operation.ts';
 import { resolveCluster } from './resolve-names.ts';
 import { fetchServiceNames } from './service-names.ts';
@@ -24,7 +24,7 @@ const timeoutMs = 1_500;
 const fixedValues: Record<string, readonly string[]> = {
   availability: ['active', 'pause', 'drain'],
   format: ['table', 'json'],
-  override: guards.map(toKebabCase),
+  override: guardNames.map(toKebabCase),
 };
 
 /** Fetches names, keyed by the argument or option that accepts them. */

@@ -1,7 +1,7 @@
 // Finds the operation of a mutation whose response has not arrived yet.
 import { maxUnbudgetedBytes } from '../shared/request-size.ts';
 import { OperationByKeyDocument, type OperationFieldsFragment } from './generated/documents.ts';
-import { lacksOperationByKey } from './older-server.ts';
+import { findUnknownCoordinate } from './older-server.ts';
 import type { Session } from './session.ts';
 
 /**
@@ -26,7 +26,7 @@ export const createOperationFinder = (
         (await session.request(OperationByKeyDocument, { action, idempotencyKey })).operationByKey ?? null
       );
     } catch (error) {
-      if (lacksOperationByKey(error)) return resend();
+      if (findUnknownCoordinate(error) === 'Query.operationByKey') return resend();
       throw error;
     }
   };

@@ -62,7 +62,8 @@ const assertNoSingleGrantFlag = (options: GrantOptions): void => {
 export const resolveGrants = async (session: Session, options: GrantOptions): Promise<GrantInput[]> => {
   assertNoSingleGrantFlag(options);
   const { viewer, serverVersion } = await session.request(ViewerDocument, {});
-  if (viewer.grants === undefined)
+  const { grants } = viewer;
+  if (grants === undefined)
     throw new CliError(
       'failed',
       'SERVER_TOO_OLD',
@@ -73,7 +74,7 @@ export const resolveGrants = async (session: Session, options: GrantOptions): Pr
     const clusters = (await resolveClusterIds(session, grant.clusters ?? undefined)) ?? null;
     const permissions = new Set(grant.permissions);
     if (permissions.delete('all')) {
-      const held = listPermissionsWithin(viewer.grants, { clusters, stacks });
+      const held = listPermissionsWithin(grants, { clusters, stacks });
       for (const { name, appliesToStacks } of (await session.request(PermissionScopesDocument, {}))
         .permissions)
         if (held.includes(name) && (stacks === null || appliesToStacks)) permissions.add(name);
@@ -111,7 +112,7 @@ type ReportedGrant = Parameters<typeof formatGrant>[0];
 type GrantHolder = {
   grants?: readonly ReportedGrant[];
   role: Role;
-  isOwner: boolean;
+  isOwner?: boolean;
   clusters: readonly string[] | null;
   stacks?: readonly string[] | null;
 };

@@ -1,12 +1,14 @@
 // The columns of `skep node ls` that tell apart nodes with the same hostname.
+
 import { SkepError } from '../client/errors.ts';
 import { getNodeAddress } from '../shared/node-address.ts';
 import { NodeHostsDocument, type NodeRowFragment } from './generated/documents.ts';
+import { findUnknownCoordinate } from './older-server.ts';
 import type { Column } from './output/print.ts';
 import { fetchAllPages } from './pagination.ts';
 import type { Session } from './session.ts';
 
-/** Maps node ids to what the column HOST shows. Returns null if the key may not read hosts. */
+/** Maps node ids to what the column HOST shows. Returns null if the key may not read hosts, or the server is 0.3.0 or older. */
 const fetchHostCells = async (session: Session, clusters: string[]): Promise<Map<string, string> | null> => {
   try {
     const nodes = await fetchAllPages(
@@ -17,6 +19,7 @@ const fetchHostCells = async (session: Session, clusters: string[]): Promise<Map
     );
   } catch (error) {
     if (error instanceof SkepError && error.code === 'FORBIDDEN') return null;
+    if (findUnknownCoordinate(error) === 'Node.isSuperseded') return null;
     throw error;
   }
 };

@@ -5,7 +5,7 @@ import { parseEnum } from './values.ts';
 
 export const parseRole = parseEnum('VIEWER', 'OPERATOR', 'ADMIN', 'OWNER');
 
-export const formatRole = ({ role, isOwner }: { role: Role; isOwner: boolean }): string =>
+export const formatRole = ({ role, isOwner }: { role: Role; isOwner?: boolean }): string =>
   isOwner ? 'owner' : role.toLowerCase();
 
 /** `all` expands to the caller's own permissions, because even the admin role lacks some. */

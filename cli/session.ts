@@ -1,7 +1,7 @@
 // The session that a command runs in: its server connection and its output streams.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
 import { toPrintable, toSingleLine } from '../shared/printable.ts';
-import { inferServerAge, type ServerAge } from './older-server.ts';
+import { findUnknownCoordinate } from './older-server.ts';
 import { scrubSecrets } from './output/scrub.ts';
 import { renderText, type StyledText, styleLabel, supportsColors } from './output/style.ts';
 import { getPlaintextWarning, type Settings } from './settings.ts';
@@ -92,10 +92,10 @@ export const openSession = (
     process.stderr.write(`${renderText(styled, scrubSecrets, hasColors.err)}\n`);
   };
   const transport = createTransport(settings, err);
-  let serverAge: ServerAge = 0;
+  let serverAge = 0;
   const adaptDocument = async <Data, Variables>(
     document: TypedDocument<Data, Variables>,
-    age: ServerAge,
+    age: number,
   ): Promise<TypedDocument<Data, Variables> & { toString(): string }> => {
     if (age === 0) return document;
     const { withoutNewerFields } = await import('./fallback-document.ts');
@@ -103,8 +103,9 @@ export const openSession = (
     return { toString: () => text };
   };
   /** Rethrows the error unless the request should be repeated for an older server. */
-  const detectOlderServer = (error: unknown, assumedAge: ServerAge): void => {
-    const age = inferServerAge(error);
+  const detectOlderServer = async (error: unknown, assumedAge: number): Promise<void> => {
+    if (findUnknownCoordinate(error) === null) throw error;
+    const age = (await import('./fallback-document.ts')).inferServerAge(error);
     if (age <= assumedAge) throw error;
     if (age > serverAge) serverAge = age;
   };
@@ -137,7 +138,7 @@ export const openSession = (
             isMutation ? {} : { signal },
           );
         } catch (error) {
-          detectOlderServer(withLargestFiles(error, variables), age);
+          await detectOlderServer(withLargestFiles(error, variables), age);
         }
       }
     },
@@ -153,7 +154,7 @@ export const openSession = (
           });
           break;
         } catch (error) {
-          detectOlderServer(error, age);
+          await detectOlderServer(error, age);
         }
       }
       webSocketBlocked.throwIfAborted();

@@ -16,6 +16,7 @@ const buildInputs = [
   'docs/examples/dashboard',
   'cli',
   'schema.graphql',
+  'test/fixtures/releases',
   'web/index.html',
   'web/public',
   'web/src',

@@ -1,11 +1,11 @@
 // Validates the GraphQL documents of the console, the CLI and the client, and writes them with types to */generated/documents.ts.
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { codegen } from '@graphql-codegen/core';
 import * as typedDocumentNode from '@graphql-codegen/typed-document-node';
 import * as typescriptOperations from '@graphql-codegen/typescript-operations';
-import { buildASTSchema, parse } from 'graphql';
+import { assertEnumType, buildASTSchema, parse } from 'graphql';
 import { printCacheTypes } from './cache-types.mjs';
 import {
   createDefaultDocuments,
@@ -13,15 +13,12 @@ import {
   printDefaultDocuments,
 } from './default-documents.mjs';
 import { printInputDocuments, printMutationTable } from './mutation-table.mjs';
+import { findOptionalCoordinates, markOptionalFields, printNewerFields } from './newer-fields.mjs';
+import { readReleases } from './read-releases.mjs';
 
 /** @typedef {{ schema: import('graphql').DocumentNode, schemaAst: import('graphql').GraphQLSchema }} Schemas */
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-
-const targets = [
-  { folder: 'web/src', file: 'web/generated/documents.ts' },
-  { folder: 'cli', file: 'cli/generated/documents.ts', sharesFragments: true },
-];
 
 const config = {
   documentMode: 'string',
@@ -100,6 +97,50 @@ const generateClientDocuments = async (schemas) => {
 };
 
 /** @param {Schemas} schemas */
+const generateConsoleDocuments = async (schemas) => {
+  const file = 'web/generated/documents.ts';
+  const documents = ['shared', 'web/src'].flatMap(readDocuments);
+  const text = await generate(schemas, documents, file, ['typescriptOperations', 'typedDocumentNode']);
+  writeGenerated(file, 'web/src/**/*.graphql, shared/*.graphql and schema.graphql', text);
+};
+
+/**
+ * The fields that an older server lacks are optional in the types, so the compiler finds code that relies on them.
+ *
+ * @param {Schemas} schemas
+ */
+const generateCliDocuments = async (schemas) => {
+  const { schemaAst } = schemas;
+  const file = 'cli/generated/documents.ts';
+  const source = 'cli/**/*.graphql, shared/*.graphql and the schemas of this and earlier releases';
+  const files = ['shared', 'cli'].flatMap(readDocuments);
+  const documents = files.map(({ document }) => document);
+  const releases = readReleases();
+  const optional = findOptionalCoordinates(schemaAst, documents, releases);
+  const markedFiles = files.map(({ location, document }) => ({
+    location,
+    document: markOptionalFields(schemaAst, document, optional),
+  }));
+  const constants = await generate(schemas, files, file, ['typedDocumentNode']);
+  const types = await generate(schemas, markedFiles, file, ['typescriptOperations']);
+  writeGenerated(file, source, `${types}\n${shareFragments(constants)}`);
+  writeGenerated(
+    'cli/generated/newer-fields.ts',
+    source,
+    printNewerFields(schemaAst, documents, releases, optional),
+  );
+};
+
+/** @param {Schemas} schemas */
+const generateGuardNames = ({ schemaAst }) => {
+  const names = assertEnumType(schemaAst.getType('Guard'))
+    .getValues()
+    .map(({ name }) => name);
+  const text = `export const guardNames = ${JSON.stringify(names, null, 2)} as const;\n`;
+  writeGenerated('cli/generated/guard-names.ts', 'schema.graphql', text);
+};
+
+/** @param {Schemas} schemas */
 const generateMutationTable = async (schemas) => {
   const file = 'shared/generated/mutations.ts';
   const documents = [{ location: file, document: parse(printInputDocuments(schemas.schemaAst)) }];
@@ -115,20 +156,9 @@ export const generateDocuments = async () => {
   const schema = parse(readFileSync(join(root, 'schema.graphql'), 'utf8'), { noLocation: true });
   const schemas = { schema, schemaAst: buildASTSchema(schema) };
   await generateMutationTable(schemas);
-  const sharedFragments = readDocuments('shared');
-  for (const { folder, file, sharesFragments } of targets) {
-    const documents = existsSync(join(root, folder)) ? readDocuments(folder) : [];
-    if (documents.length === 0) continue;
-    const text = await generate(schemas, [...sharedFragments, ...documents], file, [
-      'typescriptOperations',
-      'typedDocumentNode',
-    ]);
-    writeGenerated(
-      file,
-      `${folder}/**/*.graphql, shared/*.graphql and schema.graphql`,
-      sharesFragments ? shareFragments(text) : text,
-    );
-  }
+  await generateConsoleDocuments(schemas);
+  await generateCliDocuments(schemas);
+  generateGuardNames(schemas);
   await generateClientDocuments(schemas);
 };
 

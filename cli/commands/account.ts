@@ -24,7 +24,7 @@ import {
   loadGrantFormatter,
   resolveGrants,
 } from '../grants.ts';
-import { lacksInvitations } from '../older-server.ts';
+import { findUnknownCoordinate } from '../older-server.ts';
 import { withCreatorOnTerminal } from '../output/creator-column.ts';
 import { type Column, formatTimeAgo, formatTimeFor, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
@@ -46,7 +46,7 @@ type AccountRow = AccountFieldsFragment & AccountCredentialsQuery['accounts'][nu
 const fetchAccounts = async (session: Session): Promise<AccountRow[]> => {
   const { accounts } = await session.request(AccountsDocument, {});
   const credentials = await session.request(AccountCredentialsDocument, {}).catch((error: unknown) => {
-    if (!lacksInvitations(error)) throw error;
+    if (findUnknownCoordinate(error) !== 'Account.hasPassword') throw error;
   });
   return accounts.map((account) => ({
     ...account,

@@ -16,7 +16,7 @@ import {
   RenameClusterDocument,
 } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
-import { lacksDataProtection, lacksProtectionLevel } from '../older-server.ts';
+import { findUnknownCoordinate } from '../older-server.ts';
 import { clusterColumns, formatClusterState } from '../output/cluster-columns.ts';
 import { capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
@@ -45,7 +45,7 @@ const fetchDataProtection = async (session: Session, id: string): Promise<boolea
   try {
     return (await session.request(DataProtectionDocument, { id })).cluster?.protectData ?? false;
   } catch (error) {
-    if (lacksDataProtection(error)) return false;
+    if (findUnknownCoordinate(error) === 'Cluster.protectData') return false;
     throw error;
   }
 };
@@ -54,7 +54,7 @@ const fetchProtection = async (session: Session, id: string): Promise<Protection
   try {
     return (await session.request(ProtectionDocument, { id })).cluster?.protection ?? 'NONE';
   } catch (error) {
-    if (!lacksProtectionLevel(error)) throw error;
+    if (findUnknownCoordinate(error) !== 'Cluster.protection') throw error;
     return (await fetchDataProtection(session, id)) ? 'DATA' : 'NONE';
   }
 };

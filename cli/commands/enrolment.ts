@@ -82,7 +82,7 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
       const { enrolments } = await session.request(EnrolmentsDocument, { onlyOpen: !all });
       if (
         enrolments.length === 0 &&
-        !mayManageEnrolments((await session.request(WhoamiDocument, {})).viewer.grants)
+        !mayManageEnrolments((await session.request(WhoamiDocument, {})).viewer.grants ?? [])
       )
         throw new CliError(
           'denied',

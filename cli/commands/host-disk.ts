@@ -56,7 +56,7 @@ const formatPruneResult = (host: HostPrune, name: string, hasRetained: boolean):
 const formatSkipped = (preview: HostPrune | undefined, result: HostPrune, name: string): string[] => {
   const listNames = ({ containers, images, volumes }: HostPrune): string[] => [
     ...containers.map((container) => `container ${container}`),
-    ...images.map((image) => `image ${image.tags.join(' and ') || image.name}`),
+    ...images.map((image) => `image ${image.tags?.join(' and ') || image.name}`),
     ...volumes.map((volume) => `volume ${volume}`),
   ];
   const planned = new Set(listNames(result));
@@ -67,7 +67,7 @@ const formatSkipped = (preview: HostPrune | undefined, result: HostPrune, name: 
 /** Lists what will be removed, and the unused volumes that could be removed too. */
 const formatPrunePreview = (host: HostPrune, name: string): string[] => {
   const images = host.images.map(
-    (image) => `${image.tags.join(' and ') || image.name} (${formatBytes(image.bytes)})`,
+    (image) => `${image.tags?.join(' and ') || image.name} (${formatBytes(image.bytes)})`,
   );
   const { buildCacheBytes: cache, unusedVolumes: unused } = host;
   const removals = [
@@ -230,7 +230,7 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         return 'succeeded';
       }
       // What became unused while the question was open was not confirmed.
-      const onlyItems = force ? undefined : hostPreviews.flatMap(({ itemIds }) => itemIds);
+      const onlyItems = force ? undefined : hostPreviews.flatMap(({ itemIds }) => itemIds ?? []);
       const result = await performAction(session, PruneHostsDocument, { ...input, onlyItems }, options, {
         reviewed,
       });

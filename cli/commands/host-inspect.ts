@@ -8,11 +8,22 @@ import {
   HostPastDocument,
   type HostPastQuery,
 } from '../generated/documents.ts';
+import { findUnknownCoordinate } from '../older-server.ts';
 import { capitalize, formatTable, formatTimeAgo } from '../output/print.ts';
 import { getHostAddress, resolveHosts } from '../resolve-names.ts';
+import type { Session } from '../session.ts';
+
+type InspectedHost = HostFieldsFragment & Partial<NonNullable<HostPastQuery['host']>>;
 
 /** Servers up to 0.3.0 do not have the past of a host. */
-type InspectedHost = HostFieldsFragment & Partial<NonNullable<HostPastQuery['host']>>;
+const fetchPast = async (session: Session, id: string): Promise<HostPastQuery['host']> => {
+  try {
+    return (await session.request(HostPastDocument, { id })).host;
+  } catch (error) {
+    if (findUnknownCoordinate(error) === 'Host.memberships') return null;
+    throw error;
+  }
+};
 
 export const formatHostStatus = ({ status, retiredAt, isEphemeral }: HostFieldsFragment): string => {
   const notes = [...(isEphemeral ? ['ephemeral'] : []), ...(retiredAt ? ['retired'] : [])];
@@ -72,7 +83,7 @@ export const addHostInspect = (runtime: CliRuntime, host: Command): void => {
       const hosts: InspectedHost[] = await Promise.all(
         (await resolveHosts(session, names)).map(async (found) => ({
           ...found,
-          ...(await session.request(HostPastDocument, { id: found.id })).host,
+          ...(await fetchPast(session, found.id)),
         })),
       );
       if (session.format === 'json') session.out(JSON.stringify(hosts, null, 2));

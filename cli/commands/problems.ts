@@ -27,7 +27,7 @@ const formatProblems = (
   clusterNames: ReadonlyMap<string | null, string>,
   isPretty: boolean,
 ): StyledText => {
-  const problems = all.filter(({ causedById }) => causedById === null);
+  const problems = all.filter(({ causedById }) => !causedById);
   const [header = '', ...rows] = formatStyledTable(
     ['SEVERITY', 'PROBLEM', 'SINCE', ...(clusterNames.size > 0 ? ['CLUSTER'] : [])],
     problems.map(({ severity, isPlanned, what, since, clusterId }) => [
@@ -40,7 +40,7 @@ const formatProblems = (
   const formatStepLines = (step: Step): string[] =>
     step.command ? [`${formatStepText(step)}:`, `  ${step.command}`] : [`${formatStepText(step)}.`];
   const details = problems.map(
-    ({ cause, subject, nextStep, alternativeStep: other, symptoms, isPlanned, silencedUntil }) =>
+    ({ cause, subject, nextStep, alternativeStep: other, symptoms = [], isPlanned, silencedUntil }) =>
       [
         `${capitalizeUnlessName(cause, [subject.name])}.`,
         ...(isPlanned ? ['This is part of a running maintenance.'] : []),

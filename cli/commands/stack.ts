@@ -159,7 +159,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
           if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
           printWarnings(
             session,
-            refusal ? listWarningsToPrint(refusal) : [...plan.clusterWarnings, ...deadlineWarnings],
+            refusal ? listWarningsToPrint(refusal) : [...(plan.clusterWarnings ?? []), ...deadlineWarnings],
           );
           session.out(formatStackPlan(plan));
         }

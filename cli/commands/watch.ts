@@ -54,7 +54,7 @@ async function* subscribeToTopic(
           subject: `node ${node.hostname}`,
           causedBy,
           event,
-          ...(isHealth && { note: node.health.summary }),
+          ...(isHealth && { note: node.health?.summary }),
         };
       }
       return;

@@ -20,7 +20,7 @@ type Attempt = DeliveryFieldsFragment['attempts'][number];
 /** Returns the HTTP status, or the error if there was no response. */
 const formatAttemptResult = (attempt: Attempt | undefined): string => {
   if (!attempt) return '';
-  const { status, error, smtpStatus, refusedRecipients } = attempt;
+  const { status, error, smtpStatus, refusedRecipients = [] } = attempt;
   const details =
     refusedRecipients.map((recipient) => `${recipient.address}: ${recipient.status}`).join(', ') ||
     smtpStatus;

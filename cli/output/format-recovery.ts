@@ -21,7 +21,7 @@ export const formatSteps = (heading: string, steps: RecoveryPlan['restoreSteps']
 
 export const formatAdvice = (
   cause: string,
-  { adviceSteps, adviceAlternatives }: AdviceFieldsFragment,
+  { adviceSteps = [], adviceAlternatives = [] }: AdviceFieldsFragment,
 ): string =>
   [
     `${capitalize(cause)}.`,

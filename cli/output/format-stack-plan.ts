@@ -17,7 +17,13 @@ const formatPrefix = (step: StackStepFieldsFragment): string =>
 const formatTaskCount = (count: number, verb: string): string[] =>
   count > 0 ? [`${count} ${count === 1 ? 'task' : 'tasks'} to ${verb}`] : [];
 
-const formatChanges = ({ changes, restarts, stops, note, action }: StackStepFieldsFragment): string =>
+const formatChanges = ({
+  changes,
+  restarts,
+  stops = 0,
+  note = null,
+  action,
+}: StackStepFieldsFragment): string =>
   [
     ...(action === 'UPDATE' || action === 'CREATE' ? toValueChanges(changes).map(formatValueChange) : []),
     ...(note === null ? [] : [note]),

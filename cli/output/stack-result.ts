@@ -5,7 +5,7 @@ import { StackReportDocument, type StackReportFieldsFragment } from '../generate
 import { type ActionResult, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
 
-type Payload = { stackReport: StackReportFieldsFragment | null };
+type Payload = { stackReport?: StackReportFieldsFragment | null };
 type Step = StackReportFieldsFragment['steps'][number];
 
 const pastTense = { CREATE: 'created', UPDATE: 'updated', KEEP: 'unchanged', REMOVE: 'removed' } as const;

@@ -1,34 +1,29 @@
-// `skep` selects fields that the server of the last release does not have, and still works with it.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+// `skep` selects fields that the server of an earlier release does not have, and still works with it.
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { buildSchema, graphql, parse, stripIgnoredCharacters, validate } from 'graphql';
+import { buildSchema, type GraphQLSchema, graphql, parse, stripIgnoredCharacters, validate } from 'graphql';
 import { useServer } from 'graphql-ws/use/ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { withoutNewerFields } from '../../cli/fallback-document.ts';
+import { exitCodes } from '../../cli/exit-codes.ts';
+import { inferServerAge, withoutNewerFields } from '../../cli/fallback-document.ts';
 import * as documents from '../../cli/generated/documents.ts';
 import {
-  AccountsDocument,
-  ApiKeysDocument,
   AuditLogDocument,
-  CreateApiKeyDocument,
   OperationByIdDocument,
   OperationChangedDocument,
-  PlanFleetDocument,
-  ServiceDetailsDocument,
   ServiceNamesDocument,
   StackNamesDocument,
   StacksDocument,
-  StackVersionsDocument,
   WhoamiDocument,
 } from '../../cli/generated/documents.ts';
 import { fetchGitSources } from '../../cli/git/sources.ts';
 import { loadGrantFormatter, resolveGrants } from '../../cli/grants.ts';
-import { inferServerAge, lacksMachineFilter } from '../../cli/older-server.ts';
+import { lacksMachineFilter } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/output/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
 import { parseGrant } from '../../shared/grants.ts';
@@ -55,6 +50,38 @@ const operation = {
 
 const viewer = { id: 'key_1', name: 'ci', role: 'OPERATOR', permissions: [], stacks: ['shop'] };
 
+const problem = {
+  id: 'node:n2',
+  kind: 'NODE_DOWN',
+  severity: 'ERROR',
+  what: 'web-2 is down',
+  cause: 'its engine does not respond',
+  since: startedAt,
+  subject: { id: 'n2', kind: 'NODE', name: 'web-2' },
+  nextStep: { text: 'Start its engine' },
+};
+
+const host = {
+  id: 'host_2',
+  name: 'web-2',
+  status: 'CONNECTED',
+  addresses: [],
+  allow: [],
+  enrolledAt: startedAt,
+};
+
+const rootValue = {
+  operation,
+  stacks: [],
+  clusters: [],
+  problems: [problem],
+  host,
+  hosts: { edges: [{ node: host }], pageInfo: { hasNextPage: false } },
+  eventCursor: '0',
+  viewer,
+  serverVersion: '0.1.0',
+};
+
 const server = createServer(async (request, response) => {
   const { query, variables } = (await json(request)) as { query: string; variables: Record<string, unknown> };
   response.end(
@@ -63,7 +90,7 @@ const server = createServer(async (request, response) => {
         schema,
         source: query,
         variableValues: variables,
-        rootValue: { operation, stacks: [], eventCursor: '0', viewer, serverVersion: '0.1.0' },
+        rootValue,
       }),
     ),
   );
@@ -83,6 +110,12 @@ afterAll(async () => {
 });
 
 const getUrl = (): string => `http://127.0.0.1:${(server.address() as AddressInfo).port}/graphql`;
+
+const createSkep = () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skep-older-server-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  return createCliRunner(dir, { SKEP_SERVER: getUrl(), SKEP_KEY: 'key' });
+};
 
 const connect = (): Session => {
   const session = openSession(
@@ -125,92 +158,77 @@ it('lists stacks, whose query has fields of two later releases', async () => {
   expect(await connect().request(StacksDocument, { cluster: 'c' })).toEqual({ stacks: [] });
 });
 
-it('omits only what 0.2.0 lacks from a query to that release', () => {
-  const released = buildSchema(
-    readFileSync(new URL('../fixtures/releases/0.2.0/schema.graphql', import.meta.url), 'utf8'),
-  );
-  for (const document of [StacksDocument, ServiceDetailsDocument].map(String)) {
-    // The first error may be about a field that 0.3.0 lacks too, so the age is found in two steps.
-    expect(inferServerAge(validate(released, parse(document))[0])).toBeGreaterThan(0);
-    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 2)))[0])).toBe(3);
-    const adapted = withoutNewerFields(document, 3);
-    expect(validate(released, parse(adapted))).toEqual([]);
-    expect(adapted).toContain('allowStale: true');
-  }
-  for (const document of [StackVersionsDocument, AuditLogDocument].map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBeGreaterThan(0);
-    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 2)))[0])).toBe(3);
-    expect(validate(released, parse(withoutNewerFields(document, 3)))).toEqual([]);
-  }
-});
+const readFixture = (release: string, file: string): string =>
+  readFileSync(new URL(`../fixtures/releases/${release}/${file}`, import.meta.url), 'utf8');
 
-it('omits only the newer fields from a fleet plan for 0.3.0', () => {
-  const released = buildSchema(
-    readFileSync(new URL('../fixtures/releases/0.2.0/schema.graphql', import.meta.url), 'utf8'),
-  );
-  // The plan's other fields are the same in 0.2.0.
-  const document = String(PlanFleetDocument);
-  expect(inferServerAge(validate(released, parse(document))[0])).toBe(2);
-  expect(validate(released, parse(withoutNewerFields(document, 2)))).toEqual([]);
-  expect(withoutNewerFields(String(WhoamiDocument), 2)).toContain('grants');
-});
+/** Adapts a document after each rejection, as a session does. */
+const negotiate = (released: GraphQLSchema, document: unknown, age = 0): { text: string; error?: string } => {
+  const text = age === 0 ? String(document) : withoutNewerFields(String(document), age);
+  const [error] = validate(released, parse(text));
+  if (!error) return { text };
+  const inferred = inferServerAge(error);
+  return inferred > age ? negotiate(released, document, inferred) : { text, error: error.message };
+};
 
-it('adapts the documents of all commands that 0.3.0 had to that release', () => {
-  const folder = '../fixtures/releases/0.3.0/';
-  const readFixture = (file: string): string => readFileSync(new URL(folder + file, import.meta.url), 'utf8');
-  const released = buildSchema(readFixture('schema.graphql'));
+const documentsByName = { ...documents };
+const releases = readdirSync(new URL('../fixtures/releases/', import.meta.url)).filter(
+  (name) => !['README.md', 'fb85647'].includes(name),
+);
+
+it.each(releases)('adapts the documents of all commands that %s had to that release', (release) => {
+  const released = buildSchema(readFixture(release, 'schema.graphql'));
   const names = [
-    ...readFixture('documents.graphql').matchAll(/^(?:query|mutation|subscription) (\w+)/gm),
+    ...readFixture(release, 'documents.graphql').matchAll(/^(?:query|mutation|subscription) (\w+)/gm),
   ].map(([, name]) => `${name}Document`);
   const current = Object.entries(documents).filter(([name]) => names.includes(name));
   expect(current.length).toBeGreaterThan(100);
-  for (const [name, document] of current) {
-    const [error] = validate(released, parse(withoutNewerFields(String(document), 1)));
-    if (!error) continue;
-    expect(inferServerAge(error), `${name}: ${error.message}`).toBe(2);
-    expect(validate(released, parse(withoutNewerFields(String(document), 2))), name).toEqual([]);
-  }
+  const errors = current.flatMap(([name, document]) => {
+    const { error } = negotiate(released, document);
+    return error ? `${name}: ${error}` : [];
+  });
+  expect(errors).toEqual([]);
 });
 
-it('omits only the client from the audit log of 0.4.0', () => {
-  const released = buildSchema(
-    readFileSync(new URL('../fixtures/releases/0.4.0/schema.graphql', import.meta.url), 'utf8'),
+it.each([
+  ['0.5.0', 'ApiKeysDocument', 'grants', 'createdBy'],
+  ['0.5.0', 'AuditLogDocument', 'client', null],
+  ['0.5.0', 'NodesDocument', 'health', null],
+  ['0.4.0', 'AuditLogDocument', 'subjects', 'client'],
+  ['0.4.0', 'NodesDocument', 'hostname', 'health'],
+  ['0.3.0', 'WhoamiDocument', 'grants', null],
+  ['0.2.0', 'StacksDocument', 'allowStale', 'latestVersion'],
+  ['8663e03', 'StacksDocument', 'name', 'allowStale'],
+] as const)('leaves out only what %s lacks from %s', (release, name, retained, omitted) => {
+  const { text, error } = negotiate(
+    buildSchema(readFixture(release, 'schema.graphql')),
+    documentsByName[name],
   );
-  const document = String(AuditLogDocument);
-  expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
-  const adapted = withoutNewerFields(document, 1);
-  expect(validate(released, parse(adapted))).toEqual([]);
-  expect(adapted).toContain('...FailedSubjects');
+  expect(error).toBeUndefined();
+  expect(text).toContain(retained);
+  if (omitted === null) expect(text).toBe(String(documentsByName[name]));
+  else expect(text).not.toContain(omitted);
 });
 
-it('omits the health of nodes and the steps of the advice for 0.4.0', () => {
-  const released = buildSchema(
-    readFileSync(new URL('../fixtures/releases/0.4.0/schema.graphql', import.meta.url), 'utf8'),
-  );
-  const { NodesDocument, NodeChangedDocument, ClusterAdviceDocument } = documents;
-  for (const document of [NodesDocument, NodeChangedDocument, ClusterAdviceDocument].map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
-    expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
-  }
-});
-
-it('omits the creators from the lists of 0.5.0', () => {
-  const released = buildSchema(
-    readFileSync(new URL('../fixtures/releases/0.5.0/schema.graphql', import.meta.url), 'utf8'),
-  );
-  const { WebhooksDocument, ChannelsDocument, RepositoriesDocument } = documents;
-  const lists = [ApiKeysDocument, AccountsDocument, WebhooksDocument, ChannelsDocument, RepositoriesDocument];
-  for (const document of lists.map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
-    expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
-  }
+it('keeps a field that a newer command cannot do without', () => {
+  const released = buildSchema(readFixture('0.4.0', 'schema.graphql'));
+  expect(negotiate(released, documents.UnpinnedServicesDocument).error).toContain('"unpinnedData"');
 });
 
 it('omits fields however a document is formatted', () => {
   for (const document of [StacksDocument, StackNamesDocument, ServiceNamesDocument, OperationByIdDocument])
-    expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 4)))).toEqual(
-      [],
-    );
+    expect(negotiate(schema, stripIgnoredCharacters(String(document))).error).toBeUndefined();
+});
+
+it('lists the problems of a server that does not name their causes', async () => {
+  const { code, out } = await createSkep()('problems');
+  expect(out).toContain('web-2 is down');
+  expect(code).toBe(exitCodes.differs.code);
+});
+
+it('inspects a host of a server that does not have its past', async () => {
+  const { code, out, err } = await createSkep()('host inspect web-2');
+  expect({ code, err }).toEqual({ code: 0, err: '' });
+  expect(out).toMatch(/^Name: +web-2$/m);
 });
 
 it('recognizes that the audit log cannot be filtered by machine', async () => {
@@ -221,10 +239,7 @@ it('recognizes that the audit log cannot be filtered by machine', async () => {
 });
 
 it('says that the history of nodes needs a newer server, and names the audit log', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'skep-older-server-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
-  const skep = createCliRunner(dir, { SKEP_SERVER: getUrl(), SKEP_KEY: 'key' });
-  const { code, out, err } = await skep('node history web-1');
+  const { code, out, err } = await createSkep()('node history web-1');
   expect({ code, out }).toEqual({ code: 1, out: '' });
   expect(err).toContain('needs a server newer than 0.3.0');
   expect(err).toContain('skep audit --summary --node web-1');
@@ -235,8 +250,6 @@ it('finds no git sources on a server that has none', async () => {
 });
 
 it('manages keys and accounts without grants, and says that --grant needs a newer server', async () => {
-  for (const document of [ApiKeysDocument, AccountsDocument, CreateApiKeyDocument])
-    expect(validate(schema, parse(withoutNewerFields(String(document), 4)))).toEqual([]);
   const session = connect();
   const { viewer: received } = await session.request(WhoamiDocument, {});
   expect((await loadGrantFormatter(session, [received]))(received)).toEqual(['operator:stack=shop']);
