@@ -15,11 +15,14 @@ import { findNodeError } from './node-errors.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
-/** This advice holds only while Docker still restarts the task. */
-export const awaitRestartText = 'The service starts a new task by itself';
-
 /** `summary` is the start of `text`, without the explanation. */
-export type Cause = { summary: string; text: string; next: NextStep };
+export type Cause = {
+  summary: string;
+  text: string;
+  next: NextStep;
+  /** `next` advises waiting for a new task, which holds only while Docker still restarts the task. */
+  expectsRestart?: true;
+};
 
 /** `cluster` is an id; `node` and `service` are names. */
 export type TaskContext = {
@@ -37,12 +40,18 @@ export type TaskContext = {
 type DescribeCause = (
   groups: readonly string[],
   context: TaskContext & Pick<Task, 'nodeId'>,
-) => readonly [summary: string, next: NextStep, detail?: string | undefined];
+) => readonly [
+  summary: string,
+  next: NextStep,
+  detail?: string | undefined,
+  flags?: Pick<Cause, 'expectsRestart'>,
+];
 
-const toCause = ([summary, next, detail]: ReturnType<DescribeCause>): Cause => ({
+const toCause = ([summary, next, detail, flags]: ReturnType<DescribeCause>): Cause => ({
   summary,
   text: detail ? `${summary}: ${detail}` : summary,
   next,
+  ...flags,
 });
 
 const logsStep = ({ service }: Pick<TaskContext, 'service'>): NextStep =>
@@ -249,7 +258,9 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     /No such container: \S+$/,
     (_, { node, service }) => [
       `its container was removed, or the engine of ${node} was restarted`,
-      viewStep(awaitRestartText, skep.listTasks(service)),
+      viewStep('The service starts a new task by itself', skep.listTasks(service)),
+      undefined,
+      { expectsRestart: true },
     ],
   ],
   [

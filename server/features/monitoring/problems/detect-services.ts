@@ -6,8 +6,9 @@ import { hasFailed, isJob, isUpdating } from '../../../swarm/services/rollout/ro
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
 import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
+import { detectUnplaceable } from './detect-absent-tasks.ts';
 import { detectRunProblem } from './detect-runs.ts';
-import { detectTaskProblem, detectUnplaceable } from './detect-tasks.ts';
+import { detectTaskProblem } from './detect-tasks.ts';
 import { detectUpdateProblem } from './detect-updates.ts';
 import type { DetectedProblem } from './problem.ts';
 import type { DetectionContext } from './service-finding.ts';
