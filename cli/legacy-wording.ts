@@ -87,3 +87,6 @@ export const translateLegacyFailure = (message: string, action: string): string 
     ? `${formatAction(mutation)} ${quoteForShell(name)}: ${translateLegacyText(cause)}`
     : translateLegacyText(message);
 };
+
+/** Servers up to 0.5.0 lack `OperationStep.awaitedAction`. A wait that needs the user names the command that ends it. */
+export const isLegacyInstruction = (waitText: string): boolean => /\s(skep|docker) [a-z]/.test(waitText);

@@ -1,7 +1,9 @@
 // Collects the local inputs of a deployment: the stack files, and only the files and variables that they
 // reference.
+
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { stdinFileName } from '../shared/stdin-file-name.ts';
 import { collectStack, createFileResolver, toSourceInput } from '../stack-file/collect.ts';
 import { type LoadedStack, loadStack } from '../stack-file/load.ts';
 import { toAbsolutePath } from '../stack-file/path.ts';
@@ -20,7 +22,7 @@ type StackSource = Required<Pick<DeployStackInput, 'files' | 'attachments' | 'va
 export type LocalStack = { source: StackSource; images: string[]; binds: ServiceBind[] };
 
 const readSourceFile = (path: string): SourceFile => ({
-  name: path === '-' ? 'standard input' : path,
+  name: path === '-' ? stdinFileName : path,
   text: readDocument(path),
 });
 

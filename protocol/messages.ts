@@ -101,8 +101,8 @@ export const signedHeadSchema = z.object({
 export type SignedHead = z.infer<typeof signedHeadSchema>;
 
 /**
- * Starts the refusal of `enrol` for a secret that will never work again. Its code is that of temporary refusals too.
- * The install script also recognizes these words.
+ * Starts the refusal of `enrol` for a secret that will never work again. The words must not change: the install script
+ * and agents up to 0.5.0 recognize them, and servers up to 0.5.0 send no `isSecretRevoked`.
  */
 export const revokedSecretMessage = 'the enrolment secret is revoked';
 
@@ -365,7 +365,15 @@ export const agentMessageSchema = z.union([
 
 export const serverMessageSchema = z.union([
   z.object({ welcome: welcomeSchema }),
-  z.object({ id: z.number(), failure: z.object({ code: stringSchema, message: stringSchema }) }),
+  z.object({
+    id: z.number(),
+    failure: z.object({
+      code: stringSchema,
+      message: stringSchema,
+      /** Set if `enrol` is refused because of its secret. Servers up to 0.5.0 omit it. */
+      isSecretRevoked: z.optional(z.boolean()),
+    }),
+  }),
   z.object({ id: z.number(), answer: z.unknown() }),
   z.object({ command: commandEnvelopeSchema }),
   z.object({ head: headNoticeSchema }),

@@ -45,17 +45,24 @@ export function redactText(text: string, secrets: readonly string[] = []): strin
     .reduce((result, secret) => result.replaceAll(secret, redactedValue), rewritten);
 }
 
+/** PARTIAL repeats the message of the first target that failed, also as its title. Its subjects have the codes. */
+function mayQuoteStackFile({ code, hint, subjects }: Fields): boolean {
+  if (code === 'BAD_USER_INPUT') return true;
+  const first = Array.isArray(subjects) && subjects.find((subject) => subject?.code);
+  if (first) return first.code === 'BAD_USER_INPUT';
+  // The records of 0.3.0 and earlier have no subjects, and repeat the hint of that target.
+  return String(hint).startsWith('correct the stack file');
+}
+
 /** Redacts a warning or a failure whose message comes from a stack file. */
 function redactStackMessage(fields: Fields): Fields {
-  const { code, message, hint, title, detail } = fields;
+  const { code, message, title, detail } = fields;
   // A subject of PARTIAL repeats the message of its target.
   if (code === 'BAD_USER_INPUT' && typeof detail === 'string')
     return { ...fields, detail: redactStackErrors(detail) };
   if (typeof message !== 'string') return fields;
   if (code === 'STACK_FILE') return { ...fields, message: redactStackWarning(message) };
-  // PARTIAL repeats the message and the hint of the first target that failed. That message is also its title.
-  const isStackError = code === 'BAD_USER_INPUT' || String(hint).startsWith('correct the stack file');
-  if (!isStackError) return fields;
+  if (!mayQuoteStackFile(fields)) return fields;
   return {
     ...fields,
     message: redactStackErrors(message),

@@ -246,7 +246,8 @@ export async function maintainConnection({
       // Only `enrol` is refused like this, and the agent sends it only to a server that has proved its key.
       if (
         error instanceof ServerRefusalError &&
-        error.message.startsWith(revokedSecretMessage) &&
+        // Servers up to 0.5.0 say it only in the message.
+        (error.isSecretRevoked ?? error.message.startsWith(revokedSecretMessage)) &&
         !identity.membership()
       ) {
         revokedSecret.drop();

@@ -39,9 +39,11 @@ export class ConnectionLostError extends Error {
 /** The server refused a request. */
 export class ServerRefusalError extends Error {
   readonly code: string | undefined;
-  constructor(message: string, code: string | undefined) {
+  readonly isSecretRevoked: boolean | undefined;
+  constructor(message: string, code: string | undefined, isSecretRevoked?: boolean) {
     super(message);
     this.code = code;
+    this.isSecretRevoked = isSecretRevoked;
   }
 }
 
@@ -141,7 +143,13 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
       if ('failure' in message)
         return pendingRequests
           .get(message.id)
-          ?.onError(new ServerRefusalError(message.failure.message, message.failure.code));
+          ?.onError(
+            new ServerRefusalError(
+              message.failure.message,
+              message.failure.code,
+              message.failure.isSecretRevoked,
+            ),
+          );
       pendingRequests.get(message.id)?.onResponse(message.answer);
     });
   });

@@ -5,7 +5,7 @@ import { isFinal } from '../../shared/operation-states.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { formatAction } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
-import { translateLegacyText } from '../legacy-wording.ts';
+import { isLegacyInstruction, translateLegacyText } from '../legacy-wording.ts';
 import { parseOlderServerWaitReason } from '../older-server.ts';
 import type { Session } from '../session.ts';
 import { explainQueued } from './explain-queued.ts';
@@ -24,7 +24,7 @@ export type ProgressReporter = {
 const hasNamedSteps = ({ action, dryRun, state }: OperationFieldsFragment): boolean =>
   action === 'rebuildCluster' && !dryRun && state !== 'REFUSED';
 
-type WaitReason = { stepIndex: number; text: string };
+type WaitReason = { stepIndex: number; text: string; isInstruction: boolean };
 
 /**
  * Lists what the operation is waiting for, such as tasks that are not running or a host under
@@ -41,14 +41,18 @@ const listWaitReasons = ({ steps, targets }: OperationFieldsFragment): WaitReaso
     if (name === 'await turn') return isAnyTargetRunning ? [] : translateLegacyText(detail);
     return name === 'go-ahead' || name === 'back' ? translateLegacyText(detail) : (waitReason ?? []);
   };
-  return steps.flatMap((step, stepIndex) => [describeWait(step)].flat().map((text) => ({ stepIndex, text })));
+  return steps.flatMap((step, stepIndex) =>
+    [describeWait(step)].flat().map((text) => ({
+      stepIndex,
+      text,
+      isInstruction:
+        step.awaitedAction === undefined ? isLegacyInstruction(text) : step.awaitedAction !== null,
+    })),
+  );
 };
 
 const formatWaitReasons = (texts: readonly string[]): string =>
   texts.length > 0 ? `: ${texts.join('; ')}` : '';
-
-/** A wait that needs the user names the command that ends it. The API has no field that marks such a wait. */
-const isInstruction = ({ text }: WaitReason): boolean => /\s(skep|docker) [a-z]/.test(text);
 
 /** How long an operation may stay queued before the CLI prints the reason. */
 const queuedNoticeDelayMs = 3_000;
@@ -68,7 +72,7 @@ export const createProgressReporter = (
     const { state: operationState } = operation;
     const action = formatAction(operation.action);
     const reasons = listWaitReasons(operation).map((reason) =>
-      isInstruction(reason) ? 'see above' : reason.text,
+      reason.isInstruction ? 'see above' : reason.text,
     );
     const state = `${operationState}${formatWaitReasons([...new Set(reasons)])}`;
     if (!bar) {
@@ -95,7 +99,9 @@ export const createProgressReporter = (
   /** The bar is cut at the terminal's width, so an instruction gets a line of its own, once per wait. */
   const printInstructions = (operation: OperationFieldsFragment): void => {
     const texts = new Set<string>();
-    for (const { stepIndex, text } of listWaitReasons(operation).filter(isInstruction)) {
+    for (const { stepIndex, text } of listWaitReasons(operation).filter(
+      ({ isInstruction }) => isInstruction,
+    )) {
       const key = `${stepIndex} ${text}`;
       if (!printedInstructions.has(key)) texts.add(text);
       printedInstructions.add(key);

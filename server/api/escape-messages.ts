@@ -7,6 +7,7 @@ const messageFieldNames: ReadonlySet<string> = new Set([
   'advice',
   'adviceCause',
   'allValues',
+  'briefCause',
   'cause',
   'detail',
   'engineFailure',

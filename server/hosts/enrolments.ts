@@ -108,7 +108,7 @@ export const createEnrolments = ({
     return { OR: [whereUsable(now), { id: { in: ended.map(({ id }) => id) } }] };
   };
 
-  const refuseSecret = (message: string): Failure =>
+  const refuseSecret = (message: string, isSecretRevoked = false): Failure =>
     new Failure(
       'NOT_FOUND',
       message,
@@ -116,6 +116,7 @@ export const createEnrolments = ({
         'create a new one with createEnrolment',
         nextStep('Create a new install command', skep.addHosts()),
       ),
+      { isSecretRevoked },
     );
   // The install script recognizes "enrolment secret is".
   const invalidSecret = (cause = 'unknown, used or expired'): Failure =>
@@ -135,7 +136,7 @@ export const createEnrolments = ({
    */
   const assertNotRevoked = async (id: string, hash: string): Promise<void> => {
     if ((await db.read.enrolment.count({ where: { id, hash, revokedAt: { not: null } } })) > 0)
-      throw refuseSecret(`${revokedSecretMessage} (enrolment ${id})`);
+      throw refuseSecret(`${revokedSecretMessage} (enrolment ${id})`, true);
   };
 
   /**

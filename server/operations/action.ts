@@ -10,6 +10,7 @@ import type { Change } from '../platform/events/event.ts';
 import type { Failure } from '../platform/failure.ts';
 import type { ActionName, MutationRequest } from './mutation.ts';
 import type { Guard, GuardName, Impact, Operation, Progress, Target, Warning } from './operation.ts';
+import type { StepReport } from './step-status.ts';
 import type { TaskEffect } from './task-effect.ts';
 import type { Traits, WriterTraits } from './traits.ts';
 import type { Writes } from './writes.ts';
@@ -56,7 +57,7 @@ export type ValidationWithEffect = ValidationResult & { effect: TaskEffect };
 
 /** Updates the fields of the same names in the running `Step`. */
 export type UpdateStep = (
-  detail: string,
+  report: StepReport,
   fields?: { stalledSince?: Date | null; waitReason?: string | undefined; childOperationId?: string },
 ) => void;
 

@@ -8,6 +8,7 @@ import type { FailureInfo } from '../platform/failure.ts';
 import type { FindingDetails } from '../platform/finding.ts';
 import type { ActionName } from './mutation.ts';
 import type { ServiceImpact } from './service-impact.ts';
+import type { AwaitedAction } from './step-status.ts';
 import type { Traits } from './traits.ts';
 import type { WarningCode } from './warning-codes.ts';
 
@@ -44,6 +45,9 @@ export type Step = {
   stalledSince?: string | undefined;
   /** The reason why a running step cannot finish yet. It is also part of `detail`. */
   waitReason?: string | undefined;
+  /** Only a running step has these two. See `StepStatus`. */
+  summary?: string | undefined;
+  awaitedAction?: AwaitedAction | undefined;
   /** The operation that performs this step. */
   childOperationId?: string | undefined;
 };

@@ -47,6 +47,8 @@ export const recoverOperations = async (
         state: 'FAILED',
         detail: 'the server restarted',
         waitReason: undefined,
+        summary: undefined,
+        awaitedAction: undefined,
         endedAt,
       });
     resume(operation);

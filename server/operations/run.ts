@@ -7,6 +7,7 @@ import type { Attributes, Trace } from '../platform/trace.ts';
 import type { AnyAction, Run, UpdateStep } from './action.ts';
 import { type ChildDeps, runChild } from './child.ts';
 import type { Operation, Step, Target } from './operation.ts';
+import { toStepStatus } from './step-status.ts';
 
 /**
  * Ends a run without an outcome. Either the server is stopping and the next start resumes the operation, or
@@ -148,11 +149,14 @@ export const createRun = ({
       const step: Step = { name, target, state: 'RUNNING', detail: null, startedAt, endedAt: null };
       operation.steps.push(step);
       save();
-      const updateStep: UpdateStep = (text, { stalledSince, waitReason, childOperationId } = {}) => {
+      const updateStep: UpdateStep = (report, { stalledSince, waitReason, childOperationId } = {}) => {
         if (step.endedAt !== null) return;
+        const { detail: text, summary, awaitedAction } = toStepStatus(report);
         const isUnchanged = step.detail === text && step.waitReason === waitReason;
         step.stalledSince = stalledSince?.toISOString();
         step.waitReason = waitReason;
+        step.summary = summary;
+        step.awaitedAction = awaitedAction;
         step.childOperationId = childOperationId;
         if (isUnchanged) return;
         step.detail = text;
@@ -169,6 +173,8 @@ export const createRun = ({
         throw error;
       } finally {
         step.waitReason = undefined;
+        step.summary = undefined;
+        step.awaitedAction = undefined;
         step.endedAt = clock.now().toISOString();
         save();
       }

@@ -248,12 +248,16 @@ export type FailureDetails = FindingDetails & {
   orphanedService?: string;
   /** The registry says that it has no such image. */
   isImageMissing?: true;
+  /** In the refusal of an enrolment secret: the secret will never work again. */
+  isSecretRevoked?: boolean;
   /** Whether a retry can help. By default, the code decides. */
   isRetryable?: boolean;
   /** For a mutation with `requireSuccess`: the operation that did not succeed. A dry run has no id to look up. */
   operation?: { id: string | null; state: string };
   /** For BAD_USER_INPUT: the value that is invalid. */
   inputPath?: InputPath;
+  /** For BAD_USER_INPUT: the message without its subject, such as `has no valid host`. */
+  inputProblem?: string;
   /** The errors in stack files, one for each line of the message. */
   stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
 };

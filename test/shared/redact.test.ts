@@ -32,6 +32,11 @@ describe('redact', () => {
       { code: 'BAD_USER_INPUT', message: 'a.yml:3: is not valid; a dry run shows why' },
     ],
     [partialFailure('unknown anchor hunter2'), partialFailure('is not valid; a dry run shows why')],
+    // The code of the subject decides. Only a record of 0.3.0, which has no subjects, depends on its hint.
+    ...[{ hint: 'other words' }, { subjects: [] }].map((fields): [object, object] => [
+      { ...partialFailure('unknown anchor hunter2'), ...fields },
+      { ...partialFailure('is not valid; a dry run shows why'), ...fields },
+    ]),
     [
       'volumes/d/_data, flags: 0x1, data: username=u,password=a: b: permission denied',
       'volumes/d/_data, flags: 0x1, data: [redacted]: permission denied',

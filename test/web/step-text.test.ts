@@ -2,21 +2,33 @@
 import { expect, it } from 'vitest';
 import { toStepSentence } from '../../web/src/maintenance/step-text.ts';
 
+const detail = 'text for the command line';
+
 it.each([
+  ['PROCEED', 'web is drained', 'web is drained. Update or restart it, then choose Continue.'],
   [
-    'web is drained and continues after its reboot; if it needs none, run: skep maintenance proceed web',
+    'SKIP_REBOOT',
+    'web is drained and continues after its reboot',
     'web is drained and continues after its reboot. If it needs none, choose Continue.',
   ],
   [
-    'web is drained and continues after a restart of its engine, or after skep maintenance proceed',
+    'SKIP_RESTART',
+    'web is drained and continues after a restart of its engine',
     'web is drained and continues after a restart of its engine, or when you choose Continue.',
   ],
   [
-    'the engine of web is not active in the swarm yet: LOCKED; run: skep swarm unlock --host web',
+    'UNLOCK_HOST',
+    'the engine of web is not active in the swarm yet: LOCKED',
     'The engine of web is not active in the swarm yet: LOCKED. Unlock it on its page.',
   ],
-  [
-    'w1, w2 of the selection are in maintenance, drained or not Ready; at most 2 may be',
-    'w1, w2 are unavailable.',
-  ],
-])('rewords “%s”', (detail, sentence) => expect(toStepSentence(detail, 'web')).toBe(sentence));
+  [null, 'web, w2 are unavailable', 'web, w2 are unavailable.'],
+] as const)('words the advice for %s', (awaitedAction, summary, sentence) =>
+  expect(toStepSentence({ detail, summary, awaitedAction }, 'web')).toBe(sentence),
+);
+
+it.each([
+  ['RUN_COMMAND', 'web may run tasks again'],
+  [null, null],
+] as const)('shows the detail for %s, which has no button', (awaitedAction, summary) =>
+  expect(toStepSentence({ detail, summary, awaitedAction }, 'web')).toBe('Text for the command line.'),
+);

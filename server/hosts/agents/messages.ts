@@ -43,7 +43,8 @@ export const serveAgent = (transport: AgentTransport, session: AgentSession, mas
       isListening = true;
       startStreams().catch((error: unknown) => transport.close(4500, maskError(error).message));
     } catch (error) {
-      send({ id, failure: maskError(error) });
+      const isSecretRevoked = error instanceof Failure ? error.details.isSecretRevoked : undefined;
+      send({ id, failure: { ...maskError(error), isSecretRevoked } });
     }
   };
 

@@ -3,7 +3,7 @@
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { redact } from '../../../shared/redact.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
-import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
+import { builder, deprecateId, toEnumValues, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
 import { addFindingFields, resolveFindingMessage } from '../../graphql/finding.ts';
@@ -12,6 +12,7 @@ import { withPlace } from '../../graphql/next-step.ts';
 import { findStepCluster } from '../../graphql/step-cluster.ts';
 import { nameClusterInSteps } from '../../platform/finding.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
+import { awaitedActions } from '../step-status.ts';
 import { isUnchangedOperation } from '../unchanged.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
 import { ImpactRef } from './impact.ts';
@@ -39,6 +40,11 @@ export const OperationTargetRef = builder.objectRef<Target>('OperationTarget').i
 const getChildOperationId = ({ childOperationId, detail }: Step): string | null =>
   childOperationId ?? /^operation (\S+)$/.exec(detail ?? '')?.[1] ?? null;
 
+const AwaitedActionEnum = builder.enumType('AwaitedAction', {
+  description: 'What a user can do to end the wait of a step. More values may be added.',
+  values: toEnumValues(awaitedActions),
+});
+
 const StepRef = builder.objectRef<Step>('OperationStep').implement({
   description: 'One step of an operation.',
   fields: (t) => ({
@@ -55,6 +61,16 @@ const StepRef = builder.objectRef<Step>('OperationStep').implement({
       nullable: true,
       description: 'While the step waits for the tasks of a service: why they do not run yet.',
       resolve: ({ waitReason }, _, context) => waitReason && filterEngineMessage(context, waitReason),
+    }),
+    awaitedAction: t.expose('awaitedAction', {
+      type: AwaitedActionEnum,
+      nullable: true,
+      description: 'Null unless the step is running and waits for something that a user can do.',
+    }),
+    summary: t.string({
+      nullable: true,
+      description: 'A shorter form of `detail`, without the advice for `awaitedAction`. Null: there is none.',
+      resolve: ({ summary }, _, context) => summary && filterEngineMessage(context, summary),
     }),
     childOperationId: t.id({
       nullable: true,

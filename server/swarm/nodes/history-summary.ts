@@ -23,14 +23,14 @@ type DescribedEntry = {
 export type Occasion = { parent: ParentOperation | null; movedServices: readonly string[] };
 
 /** Names the larger change that an entry is a part of, by the action of its operation or of that one's parent. */
-const occasions: Readonly<Record<string, string>> = {
-  rollMaintenance: 'during a maintenance',
-  decommissionNodes: 'during its decommission',
-  dissolveCluster: 'while dissolving the cluster',
-  applyFleet: 'with a fleet document',
-  undoOperation: 'with an undo',
-  rebuildCluster: 'during a rebuild',
-  replaceHost: 'during a replacement',
+const occasions: Readonly<Record<string, (preposition: string) => string>> = {
+  rollMaintenance: (preposition) => `${preposition} a maintenance`,
+  decommissionNodes: (preposition) => `${preposition} its decommission`,
+  dissolveCluster: () => 'while dissolving the cluster',
+  applyFleet: () => 'with a fleet document',
+  undoOperation: () => 'with an undo',
+  rebuildCluster: (preposition) => `${preposition} a rebuild`,
+  replaceHost: (preposition) => `${preposition} a replacement`,
 };
 const moveOccasions: Readonly<Record<string, string>> = {
   moveService: 'during the move of',
@@ -85,10 +85,11 @@ const describeChange = (entry: DescribedEntry): string => {
 const describeParent = (
   { nodeId, action }: DescribedEntry,
   parent: ParentOperation | null,
+  preposition: 'during' | 'for',
 ): string | undefined => {
   if (parent?.action !== 'decommissionNodes' || parent.targets.some(({ id }) => id === nodeId))
-    return occasions[parent?.action ?? action ?? ''];
-  return `during the decommission of ${formatNames(
+    return occasions[parent?.action ?? action ?? '']?.(preposition);
+  return `${preposition} the decommission of ${formatNames(
     parent.targets.map(({ name }) => name),
     3,
   )}`;
@@ -96,10 +97,10 @@ const describeParent = (
 
 const describeOccasion = (entry: DescribedEntry, { parent, movedServices }: Occasion): string | undefined => {
   const move = moveOccasions[entry.action ?? ''];
-  const parentText = describeParent(entry, parent);
+  const parentText = describeParent(entry, parent, move ? 'for' : 'during');
   if (!move) return parentText;
   const moveText = `${move} ${formatNames(movedServices, 3) || 'a service'}`;
-  return parentText ? `${moveText}, ${parentText.replace(/^during/, 'for')}` : moveText;
+  return parentText ? `${moveText}, ${parentText}` : moveText;
 };
 
 export const summarizeHistoryEntry = (entry: DescribedEntry, occasion: Occasion): string => {

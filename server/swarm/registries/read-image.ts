@@ -19,8 +19,7 @@ const rateLimitPattern = /toomanyrequests|rate limit/i;
 const deniedPattern = /unauthorized|denied|authentication required|no basic auth|forbidden/i;
 const noHttpsPattern = /HTTP response to HTTPS client/i;
 const untrustedPattern = /x509|certificate/i;
-const unreachablePattern =
-  /no such host|dial tcp|timeout|connection re|no route|deadline|EOF|did not answer/i;
+const unreachablePattern = /no such host|dial tcp|timeout|connection re|no route|deadline|EOF/i;
 
 /** UNREACHABLE means that the engine got no response that it accepts. */
 export const classifyRegistryError = (message: string): 'UNREACHABLE' | 'DENIED' | 'OTHER' => {
@@ -32,6 +31,8 @@ export const classifyRegistryError = (message: string): 'UNREACHABLE' | 'DENIED'
 };
 
 type FormatCause = (registry: string) => string;
+const describeUnreachable: FormatCause = (registry) =>
+  `the managers cannot reach ${registry}. Check its name and the network`;
 /** The patterns match errors of engines 20.10 to 28.5 and of registries. The first match wins. */
 const causes: readonly (readonly [RegExp, FormatCause])[] = [
   [missingImagePattern, (registry) => `${registry} has no such image. Check its name and tag`],
@@ -49,7 +50,7 @@ const causes: readonly (readonly [RegExp, FormatCause])[] = [
     (registry) =>
       `the engine does not trust the certificate of ${registry}. Add its CA on each node: /etc/docker/certs.d/${registry}/ca.crt`,
   ],
-  [unreachablePattern, (registry) => `the managers cannot reach ${registry}. Check its name and the network`],
+  [unreachablePattern, describeUnreachable],
 ];
 
 /** `message` includes the advice. If a login would help, `title` leaves the advice to `nextSteps`. */
@@ -65,7 +66,8 @@ export const explainRegistryError = (
   hasLogin: boolean,
 ): RegistryFinding => {
   const { code, message } = error;
-  if (code !== 'ENGINE_ERROR' && code !== 'ENGINE_TIMEOUT') return { message };
+  if (code === 'ENGINE_TIMEOUT') return { message: describeUnreachable(registry) };
+  if (code !== 'ENGINE_ERROR') return { message };
   if (rateLimitPattern.test(message))
     return {
       message: `${registry} limits pulls. Save a login: ${sh`skep registry add ${registry}`}`,

@@ -64,13 +64,13 @@ const UndoDialog = ({
     key: id,
     run: async (args) => {
       const { undoOperation } = await request(UndoOperationDocument, { input: { id, ...args } });
-      const { operation, notRestored } = undoOperation;
+      const { operation } = undoOperation;
       if (!args.dryRun) return operation;
       setPlan(undoOperation);
       // The dialog lists these under their own heading.
       return {
         ...operation,
-        warnings: operation.warnings.filter(({ message }) => !notRestored.includes(message)),
+        warnings: operation.warnings.filter(({ code }) => code !== 'NOT_RESTORED'),
       };
     },
   };

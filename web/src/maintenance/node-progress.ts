@@ -4,7 +4,7 @@ import type { MaintenancesQuery } from '../../generated/documents.ts';
 import { formatEnum } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import type { StateName } from '../ui/state.tsx';
-import { rewordStepDetail, toStepSentence } from './step-text.ts';
+import { describeStepStatus, toStepSentence } from './step-text.ts';
 
 export type MaintenanceOperation = MaintenancesQuery['operations']['edges'][number]['node'];
 
@@ -45,8 +45,8 @@ export type NodeProgress = {
 export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOperation): NodeProgress[] => {
   const latestSteps = new Map(steps.map((step) => [step.target, step]));
   const describeLatestStep = (node: string | null, hostname: string): string | null => {
-    const detail = node === null ? null : latestSteps.get(node)?.detail;
-    return detail ? toStepSentence(detail, hostname) : null;
+    const step = node === null ? null : latestSteps.get(node);
+    return step ? toStepSentence(step, hostname) : null;
   };
   const statusByNode = new Map(maintenance?.nodes.map((status) => [status.id, status]));
   return targets.map(({ id, name, state, failure }) => {
@@ -78,8 +78,8 @@ export const getNextNodeWaitReason = ({
 }: MaintenanceOperation): string | null => {
   const inProgress = targets.filter(({ state }) => state === 'RUNNING').length;
   if (maintenance && inProgress >= maintenance.maxUnavailable) return null;
-  const detail = steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING')?.detail;
-  return detail ? rewordStepDetail(detail) : null;
+  const step = steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING');
+  return step ? describeStepStatus(step) : null;
 };
 
 const phaseLabels: Readonly<Record<string, string>> = {

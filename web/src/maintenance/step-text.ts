@@ -1,20 +1,25 @@
-// Rewords the details of a maintenance's steps for the console. The server writes them for the command line,
-// whose output must stay as released.
+// Words the steps of a maintenance for the console, whose buttons replace the commands in a step's detail.
 import { capitalizeUnlessName } from '../../../shared/wording.ts';
+import type { AwaitedAction } from '../../generated/documents.ts';
 
-/** A command stays in the text if no button does its job. */
-const replacements: readonly (readonly [RegExp, string])[] = [
-  [/; when its maintenance is done, run: skep .*/, '. Update or restart it, then choose Continue'],
-  [/; if it needs none, run: skep .*/, '. If it needs none, choose Continue'],
-  [/, or after skep maintenance proceed/, ', or when you choose Continue'],
-  [/, or skip it with: skep .*/, ', or choose Continue to skip it'],
-  [/; if it is the right machine, run: skep .*/, '. If it is the right machine, release it on its page'],
-  [/; run: skep swarm unlock .*/, '. Unlock it on its page'],
-  [/ of the selection (is|are) in maintenance, drained or not Ready; at most \d+ may be/, ' $1 unavailable'],
-];
+type Step = { detail: string | null; summary: string | null; awaitedAction: AwaitedAction | null };
 
-export const rewordStepDetail = (detail: string): string =>
-  replacements.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), detail);
+/** Each text continues the step's summary. A command stays in the text if no button does its job. */
+const adviceByAction: Readonly<Partial<Record<AwaitedAction, string>>> = {
+  PROCEED: '. Update or restart it, then choose Continue',
+  SKIP_REBOOT: '. If it needs none, choose Continue',
+  SKIP_RESTART: ', or when you choose Continue',
+  SKIP_COMMAND: ', or choose Continue to skip it',
+  RELEASE_HOST: '. If it is the right machine, release it on its page',
+  UNLOCK_HOST: '. Unlock it on its page',
+};
 
-export const toStepSentence = (detail: string, hostname: string): string =>
-  `${capitalizeUnlessName(rewordStepDetail(detail), [hostname])}.`;
+export const describeStepStatus = ({ detail, summary, awaitedAction }: Step): string | null => {
+  const advice = awaitedAction ? adviceByAction[awaitedAction] : '';
+  return summary && advice !== undefined ? `${summary}${advice}` : detail;
+};
+
+export const toStepSentence = (step: Step, hostname: string): string | null => {
+  const text = describeStepStatus(step);
+  return text ? `${capitalizeUnlessName(text, [hostname])}.` : null;
+};

@@ -6,20 +6,15 @@ import { NodeLastChangesDocument, OngoingOutageDocument } from '../../generated/
 import { ObservedState } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
-import type { Machine } from './machine.ts';
+import { type Machine, showsAvailability } from './machine.ts';
 import type { NodeDetails } from './machine-facts.tsx';
-import { inactiveLabels } from './state.ts';
 
 /**
  * @param since when Docker listed the node as Down, or the machine lost its agent. The start of an ongoing outage
  * takes precedence, so that the header agrees with the history.
  */
 export const MachineState = ({
-  machine: {
-    id,
-    node,
-    state: [stateName, stateText],
-  },
+  machine,
   availability = 'ACTIVE',
   since,
 }: {
@@ -27,6 +22,8 @@ export const MachineState = ({
   availability: NodeDetails['availability'] | undefined;
   since: string | false | null;
 }): ReactNode => {
+  const { id, node } = machine;
+  const [stateName, stateText] = machine.state;
   const pause = availability === 'ACTIVE';
   const { data } = useLiveQuery(NodeLastChangesDocument, { id }, { topics: ['node'], onlyIds: [id], pause });
   const isDown = node?.health.state === 'DOWN';
@@ -46,7 +43,7 @@ export const MachineState = ({
       : <q className="long">{ownReason}</q>
     </>
   );
-  if (change && !pause && stateText === inactiveLabels[availability])
+  if (change && node?.availability === availability && showsAvailability(machine))
     return (
       <>
         <ObservedState of="nodes" is={stateName}>

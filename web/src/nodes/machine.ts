@@ -40,6 +40,10 @@ const getMachineState = (
   return hostState[0] === 'bad' ? hostState : (getAutoJoinState(host) ?? nodeState);
 };
 
+/** Whether the state of the machine is just its availability, because nothing more urgent applies. */
+export const showsAvailability = ({ node, host, state: [stateName] }: Machine): boolean =>
+  stateName === 'off' && node?.health.cause === null && !(host && getAutoJoinState(host));
+
 export const toNodeMachine = (
   node: NodeSummary & { usage?: NodeResourceUsage | null },
   host: HostSummary | null,

@@ -100,7 +100,7 @@ const ProblemRow = ({
   isFirst: boolean;
   isOnSubjectPage: boolean;
 }): ReactElement => {
-  const { kind, what, severity, isPlanned, since, cause, silencedUntil, nextStep, precautionStep } = problem;
+  const { kind, what, severity, isPlanned, since, silencedUntil, nextStep } = problem;
   const { button, menu } = useProblemControls(problem, isOnSubjectPage);
   // The header of a node's page has the start of the outage, which is earlier than that of the problem.
   const showsStart = !(isOnSubjectPage && kind === 'NODE_DOWN');
@@ -124,7 +124,7 @@ const ProblemRow = ({
           )}
         </div>
         <p>
-          Cause: <ServerText text={describeCause(cause, precautionStep)} />
+          Cause: <ServerText text={describeCause(problem)} />
           {silencedUntil && ` Silenced until ${formatTimeWithDay(silencedUntil)}.`}
         </p>
         {!button && <p>{describeStep(nextStep)}</p>}

@@ -1,4 +1,5 @@
 // Words the cause and the steps of a problem as sentences, in the viewer's time zone.
+import type { ProblemSummary } from '../frame/situation.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
 import type { ProblemStep } from './step-link.ts';
 
@@ -10,11 +11,9 @@ export const localizeTimes = (text: string): string =>
 
 const toSentence = (text: string): string => `${localizeTimes(text)}${/[.!?”"]$/.test(text) ? '' : '.'}`;
 
-/** Leaves out the command of a precaution that the menu offers. The cause has that command without `--cluster`. */
-export const describeCause = (cause: string, precaution: ProblemStep | null): string => {
-  const command = precaution?.mutation && precaution.command?.replace(/ --cluster .*/, '');
-  return toSentence(command ? cause.replace(`: ${command}`, '') : cause);
-};
+/** Leaves out the command of a precaution, which the menu offers. */
+export const describeCause = ({ cause, briefCause }: ProblemSummary): string =>
+  toSentence(briefCause ?? cause);
 
 export const describeStep = ({ text, ask }: ProblemStep): string =>
   ask === null ? toSentence(text) : `${toSentence(text)} Ask ${ask}.`;

@@ -13,7 +13,7 @@ import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { DeploymentLine } from './deployment-line.tsx';
 import { type GitSource, getSyncState } from './git/sources.ts';
-import { getEditorPath, getServiceState, type ListedService } from './state.ts';
+import { getEditorPath, getServiceState, isResting, type ListedService } from './state.ts';
 
 export type StackRow = {
   id: string;
@@ -46,10 +46,8 @@ const sum = (values: readonly (number | null | undefined)[]): number | null =>
  * other services.
  */
 const getStackState = (services: readonly ListedService[]): readonly [StateName, string] => {
-  const states = services.map(getServiceState);
-  const isResting = ([is, text]: readonly [StateName, string]): boolean =>
-    is === 'ok' ? text !== 'Running' : text === 'Idle';
-  return states.find((state) => !isResting(state)) ?? states[0] ?? ['off', 'No services'];
+  const worst = services.find((service) => !isResting(service)) ?? services[0];
+  return worst ? getServiceState(worst) : ['off', 'No services'];
 };
 
 const toStackRow = (

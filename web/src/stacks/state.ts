@@ -67,6 +67,14 @@ export const getServiceState = ({
   return desiredTasks === 0 ? ['off', 'Scaled to 0'] : ['ok', 'Running'];
 };
 
+/** Whether the state of the service is that it has completed, is idle, or waits for its next run. */
+export const isResting = (service: Parameters<typeof getServiceState>[0]): boolean => {
+  const { problem, runStatus, runningTasks, desiredTasks } = service;
+  const [stateName] = getServiceState(service);
+  if (problem || (stateName !== 'ok' && stateName !== 'off')) return false;
+  return (runStatus !== null && runningTasks === 0) || (stateName === 'ok' && desiredTasks === 0);
+};
+
 /**
  * Sums the tasks of the services that are not between runs. Docker counts a task on a node that is down as running,
  * and counts both tasks during a replacement. A service can therefore exceed its desired count, so it is

@@ -1,7 +1,9 @@
 // Lists what a rebuild leaves to the user, at the moment of the takeover.
+
 import { sh } from '../../../../shared/shell-quote.ts';
 import { isAutolocked } from '../../../swarm/clusters/settings.ts';
 import { classifyMounts, hasLocalData } from '../../../swarm/nodes/impact/local-data.ts';
+import type { SourcePause } from '../../deploy/git/follow/source.ts';
 import { getReferencedIds } from '../../deploy/stacks/references.ts';
 import type { DeployedService } from '../../deploy/stacks/stack-state.ts';
 import type { LostService } from '../recovery/lost-state.ts';
@@ -12,6 +14,10 @@ import type { RebuildDeps } from './deps.ts';
 import { fitsNoNode } from './place-service.ts';
 
 export const pauseReason = 'the cluster was rebuilt';
+
+/** A pause that 0.5.0 or earlier stored has no action, and only its reason tells. */
+const isPausedByRebuild = ({ action, reason }: SourcePause): boolean =>
+  action === undefined ? reason === 'the cluster was rebuilt' : action === 'rebuildCluster';
 
 export const getConstraints = ({ spec }: DeployedService): string[] => [
   ...(spec.TaskTemplate?.Placement?.Constraints ?? []),
@@ -71,7 +77,7 @@ export const listFollowUps = (
     ...deps.gitSources
       .list(into.id)
       .flatMap(({ stack, pause }): FollowUp[] =>
-        pause?.reason === pauseReason ? [{ kind: 'PAUSED', stack, operationId: pause.operationId }] : [],
+        pause && isPausedByRebuild(pause) ? [{ kind: 'PAUSED', stack, operationId: pause.operationId }] : [],
       ),
     ...(isAutolocked(from.swarm?.spec) ? [{ kind: 'AUTOLOCK' } as const] : []),
     ...followUps,

@@ -3,10 +3,11 @@
 
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
+import { awaitUser, type StepReport } from '../../../operations/step-status.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { callHook } from './call-hook.ts';
-import { describeCommand } from './commands.ts';
+import { describeCommandWait } from './commands.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { createRebootDetector } from './detect-reboot.ts';
 import { detectRestart } from './detect-restart.ts';
@@ -77,7 +78,7 @@ const describeWait = (
   run: Run,
   { clusterId, proceed }: MaintenancePlan,
   node: MaintainedNode,
-): string => {
+): StepReport => {
   const { nodeId, target, work } = node;
   const { name } = target;
   const availability = clusters.find(clusterId)?.nodes.get(nodeId)?.availability ?? 'DRAIN';
@@ -86,19 +87,33 @@ const describeWait = (
   if (availability !== 'DRAIN' && !keepsTasks) {
     const message = `someone set ${name} to ${availability} during its maintenance, so it may run tasks again`;
     run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
-    return `${message}; before you work on it, run: docker node update --availability drain ${quoteForShell(name.startsWith('-') ? nodeId : name)}`;
+    return {
+      detail: `${message}; before you work on it, run: docker node update --availability drain ${quoteForShell(name.startsWith('-') ? nodeId : name)}`,
+      awaitedAction: 'RUN_COMMAND',
+    };
   }
-  const command = describeCommand(node);
-  if (command !== null) return `${name} ${state}, and ${command}`;
+  const commandWait = describeCommandWait(node, state);
+  if (commandWait !== null) return commandWait;
   if (proceed === 'REBOOT' && clusters.find(clusterId)?.nodes.get(nodeId)?.status.state === 'DOWN')
     return `${name} is down, and continues when it has booted`;
+  const proceedCommand = `skep maintenance proceed ${quoteForShell(name)}`;
   if (proceed === 'REBOOT')
-    return `${name} ${state} and continues after its reboot; if it needs none, run: skep maintenance proceed ${quoteForShell(name)}`;
-  const { absence, engineStart } = work;
-  const prefix = absence ? `${name} was unreachable, but its engine did not restart; it` : name;
-  return proceed === 'GO_AHEAD'
-    ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${quoteForShell(name)}`
-    : `${prefix} ${state} and continues after a restart of its engine, or after skep maintenance proceed${run.resumed && !engineStart?.isReliable ? '; an engine restart while this server was down may go unnoticed' : ''}`;
+    return awaitUser(
+      'SKIP_REBOOT',
+      `${name} ${state} and continues after its reboot`,
+      `; if it needs none, run: ${proceedCommand}`,
+    );
+  if (proceed === 'GO_AHEAD')
+    return awaitUser('PROCEED', `${name} ${state}`, `; when its maintenance is done, run: ${proceedCommand}`);
+  const prefix = work.absence ? `${name} was unreachable, but its engine did not restart; it` : name;
+  const wait = `${prefix} ${state} and continues after a restart of its engine`;
+  const caveat = 'an engine restart while this server was down may go unnoticed';
+  const mayMissRestart = run.resumed && !work.engineStart?.isReliable;
+  return {
+    detail: `${wait}, or after skep maintenance proceed${mayMissRestart ? `; ${caveat}` : ''}`,
+    summary: mayMissRestart ? `${wait} (${caveat})` : wait,
+    awaitedAction: 'SKIP_RESTART',
+  };
 };
 
 /**

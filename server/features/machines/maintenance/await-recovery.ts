@@ -5,6 +5,7 @@
 import { sh } from '../../../../shared/shell-quote.ts';
 import { getUnreachableFailure, hostOffline } from '../../../hosts/host.ts';
 import type { Run } from '../../../operations/action.ts';
+import { awaitUser, type StepReport, toStepStatus } from '../../../operations/step-status.ts';
 import { computeDeadline, waitFor } from '../../../operations/wait.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { isReachable } from '../../../swarm/clusters/health/quorum.ts';
@@ -24,13 +25,17 @@ const engineTimeoutMs = 3_000;
 const findHostProblem = async (
   { hosts, agentConnections, commands }: MaintenanceDeps,
   nodeId: string,
-): Promise<string | null> => {
+): Promise<StepReport | null> => {
   const host = hosts.findByMember(nodeId);
   if (!host || host.revokedAt) return null;
   if (host.quarantine) {
     const { reason, message, engineId } = host.quarantine;
     const engine = reason === 'ENGINE_CHANGED' && engineId ? ` ${sh`--engine ${engineId}`}` : '';
-    return `${host.name} is in quarantine: ${message}; if it is the right machine, run: ${sh`skep host release ${host.name}`}${engine}`;
+    return awaitUser(
+      'RELEASE_HOST',
+      `${host.name} is in quarantine: ${message}`,
+      `; if it is the right machine, run: ${sh`skep host release ${host.name}`}${engine}`,
+    );
   }
   if (!agentConnections.get(host.id)) return hostOffline(host).message;
   const unresponsive = getUnreachableFailure(host, true);
@@ -44,9 +49,11 @@ const findHostProblem = async (
     });
   if (readError !== null) return readError;
   const swarm = hosts.find(host.id)?.report?.swarm;
-  return swarm && swarm.localState !== 'ACTIVE'
-    ? `the engine of ${host.name} is not active in the swarm yet: ${swarm.localState}${swarm.localState === 'LOCKED' ? sh`; run: skep swarm unlock --host ${host.name}` : ''}`
-    : null;
+  if (!swarm || swarm.localState === 'ACTIVE') return null;
+  const summary = `the engine of ${host.name} is not active in the swarm yet: ${swarm.localState}`;
+  return swarm.localState === 'LOCKED'
+    ? awaitUser('UNLOCK_HOST', summary, sh`; run: skep swarm unlock --host ${host.name}`)
+    : summary;
 };
 
 /** Returns why the node is not back yet, or the start time of the read that shows it is. */
@@ -54,7 +61,7 @@ const checkRecovery = async (
   deps: MaintenanceDeps,
   { clusterId }: MaintenancePlan,
   nodeId: string,
-): Promise<string | Date> => {
+): Promise<StepReport | Date> => {
   const hostProblem = await findHostProblem(deps, nodeId);
   if (hostProblem !== null) return hostProblem;
   const state = await deps.read.fresh(clusterId).catch(catchFailure);
@@ -126,8 +133,8 @@ export const waitForRecovery = (
         if (run.cancel.aborted) return 'cancelled';
         const result = await checkRecovery(deps, plan, nodeId);
         if (result instanceof Date) return result;
-        reason = result;
-        updateStep(reason);
+        reason = toStepStatus(result).detail;
+        updateStep(result);
         return null;
       },
       { deadline, intervalMs: pollIntervalMs },

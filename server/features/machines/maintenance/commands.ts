@@ -3,6 +3,7 @@
 
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Operation } from '../../../operations/operation.ts';
+import { awaitUser, type StepReport } from '../../../operations/step-status.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintainedNode, MaintenancePlan, NodeCommand } from './plan.ts';
 
@@ -46,11 +47,21 @@ export const explainWaitForClient = (
     : 'waiting until a client asks for the next node';
 };
 
-/** @returns null once the command has succeeded. */
-export const describeCommand = ({ target: { name }, work: { command } }: MaintainedNode): string | null => {
+/**
+ * @param state continues the node's name, such as `is drained`.
+ * @returns null once the command has succeeded.
+ */
+export const describeCommandWait = (
+  { target: { name }, work: { command } }: MaintainedNode,
+  state: string,
+): StepReport | null => {
   if (!command || command.state === 'SUCCEEDED') return null;
-  if (command.state === 'PENDING') return 'waits for its command';
-  return command.state === 'RUNNING'
-    ? `${command.startedBy?.name} has started its command`
-    : `its command ${command.cause}; repeat it with skep maintenance exec, or skip it with: ${sh`skep maintenance proceed ${name}`}`;
+  if (command.state === 'PENDING') return `${name} ${state}, and waits for its command`;
+  if (command.state === 'RUNNING')
+    return `${name} ${state}, and ${command.startedBy?.name} has started its command`;
+  return awaitUser(
+    'SKIP_COMMAND',
+    `${name} ${state}, and its command ${command.cause}; repeat it with skep maintenance exec`,
+    sh`, or skip it with: skep maintenance proceed ${name}`,
+  );
 };

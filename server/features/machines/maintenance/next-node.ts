@@ -3,6 +3,7 @@
 
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
+import { awaitRemedy, type StepReport, type StepStatus } from '../../../operations/step-status.ts';
 import { checkGuards } from '../../../operations/validation.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -75,7 +76,7 @@ const checkNodeCanStart = (
   plan: MaintenancePlan,
   nodes: readonly NodeObservation[],
   next: NodeObservation,
-): string | null => {
+): StepReport | null => {
   const { maxUnavailable, nodeIds } = plan;
   const inProgress = getNodesInProgress(run);
   const reason = getWaitReason(nodes, next, {
@@ -97,7 +98,10 @@ const checkNodeCanStart = (
 };
 
 /** A reservation, END if no further node will start, or else the reason for waiting. */
-type ReservationAttempt = NodeReservation | 'END' | (string & {});
+type ReservationAttempt = NodeReservation | 'END' | StepStatus | (string & {});
+
+const isReservation = (attempt: ReservationAttempt): attempt is NodeReservation =>
+  typeof attempt === 'object' && 'node' in attempt;
 
 const reserveNode = async (
   deps: MaintenanceDeps,
@@ -157,7 +161,11 @@ const tryReserveNextNode = async (
 ): Promise<ReservationAttempt> => {
   const pending = run.operation.targets.filter(({ state }) => state === 'PENDING');
   if (pending.length === 0 || isCancelledOrFailed(run)) return 'END';
-  if (plan.paused) return `paused by ${plan.paused.by}; to continue, run skep maintenance resume`;
+  if (plan.paused)
+    return {
+      detail: `paused by ${plan.paused.by}; to continue, run skep maintenance resume`,
+      awaitedAction: 'RUN_COMMAND',
+    };
   const clientWait = explainWaitForClient(deps, run.operation, plan);
   if (clientWait !== null) return clientWait;
   try {
@@ -177,7 +185,7 @@ const tryReserveNextNode = async (
     );
   } catch (error) {
     // These failures are transient: no manager responds, or another operation holds a lock.
-    if (error instanceof Failure) return error.message;
+    if (error instanceof Failure) return awaitRemedy(error.message, error.details);
     throw error;
   }
 };
@@ -199,7 +207,7 @@ export const waitForNextNode = async (
   plan: MaintenancePlan,
 ): Promise<NodeReservation | null> => {
   const first = await tryReserveNextNode(deps, run, plan);
-  if (typeof first !== 'string') return first;
+  if (isReservation(first)) return first;
   if (first === 'END') return null;
   return run.step('await turn', null, async (updateStep) => {
     updateStep(first);
@@ -207,7 +215,7 @@ export const waitForNextNode = async (
       run,
       async () => {
         const attempt = await tryReserveNextNode(deps, run, plan);
-        if (typeof attempt !== 'string') return attempt;
+        if (isReservation(attempt)) return attempt;
         if (attempt === 'END') return 'END';
         updateStep(attempt);
         return null;

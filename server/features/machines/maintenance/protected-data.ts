@@ -1,5 +1,7 @@
 // Holds a node back whose plain drain has become a risk to protected data since the maintenance started.
+
 import type { Run } from '../../../operations/action.ts';
+import { awaitRemedy, type StepStatus } from '../../../operations/step-status.ts';
 import { overridesProtection } from '../../../operations/validation.ts';
 import { formatNextStep } from '../../../platform/next-step.ts';
 import { protectsData } from '../../../swarm/clusters/cluster.ts';
@@ -12,7 +14,7 @@ import type { MaintenancePlan } from './plan.ts';
 
 /** A preview queries the hosts, and a node may wait for hours. */
 const recheckMs = 10_000;
-const lastRisks = new WeakMap<Run, { atMs: number; reason: string }>();
+const lastRisks = new WeakMap<Run, { atMs: number; reason: StepStatus }>();
 
 /** Returns why the next node has to wait, or null. A graceful drain checks each node by itself. */
 export const explainDataRisk = async (
@@ -21,7 +23,7 @@ export const explainDataRisk = async (
   { clusterId, graceful }: MaintenancePlan,
   nodes: readonly NodeObservation[],
   next: NodeObservation,
-): Promise<string | null> => {
+): Promise<StepStatus | null> => {
   const cluster = deps.clusters.find(clusterId);
   if (graceful || !cluster || !protectsData(cluster) || overridesProtection(run.operation)) return null;
   if (skipsDrain(deps, clusterId, nodes, next)) return null;
@@ -32,7 +34,10 @@ export const explainDataRisk = async (
   const risk = known[0] ?? unchecked[0];
   if (!risk) return null;
   const remedy = risk.nextSteps?.find(({ command }) => command);
-  const reason = `${next.hostname} waits, because ${risk.title}${remedy ? `. ${formatNextStep(remedy)}` : ''}`;
+  const reason = awaitRemedy(
+    `${next.hostname} waits, because ${risk.title}${remedy ? `. ${formatNextStep(remedy)}` : ''}`,
+    risk,
+  );
   lastRisks.set(run, { atMs, reason });
   return reason;
 };

@@ -3,8 +3,9 @@
 
 import { isFinal } from '../../../../shared/operation-states.ts';
 import type { Run, ValidationResult } from '../../../operations/action.ts';
-import type { Operation, Target } from '../../../operations/operation.ts';
+import type { Operation, Step, Target } from '../../../operations/operation.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
+import { type StepReport, type StepStatus, toStepStatus } from '../../../operations/step-status.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, type FailureInfo, ignoreFailure, remedyFromSteps } from '../../../platform/failure.ts';
 import { pickFindingDetails } from '../../../platform/finding.ts';
@@ -123,8 +124,16 @@ const explainNotReady = async (
     : null;
 };
 
+/** The client follows its own operation, so that repeats what the maintenance waits for. */
+const relayWait = (step: Step | undefined): StepStatus | null =>
+  step?.detail ? { detail: step.detail, summary: step.summary, awaitedAction: step.awaitedAction } : null;
+
 /** @returns the reason to keep waiting, or null when a node was taken or the maintenance has succeeded. */
-const tryStart = async (deps: MaintenanceDeps, run: Run, request: ProceedPlan): Promise<string | null> => {
+const tryStart = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  request: ProceedPlan,
+): Promise<StepReport | null> => {
   const maintenance = await readMaintenance(deps, request.id);
   const { operation, plan } = maintenance;
   assertNotFailed(operation);
@@ -140,7 +149,7 @@ const tryStart = async (deps: MaintenanceDeps, run: Run, request: ProceedPlan): 
   if (!node && isFinal(operation.state)) return null;
   if (!node) {
     const turn = operation.steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING');
-    return turn?.detail ?? 'waiting for the next node';
+    return relayWait(turn) ?? 'waiting for the next node';
   }
   const reason = await explainNotReady(deps, plan, node);
   if (reason !== null || node.work.wentOn || run.cancel.aborted || operation.state !== 'RUNNING')
@@ -162,7 +171,7 @@ const tryStart = async (deps: MaintenanceDeps, run: Run, request: ProceedPlan): 
 const checkNodeFinished = async (
   deps: MaintenanceDeps,
   { id, nodeIds }: ProceedPlan,
-): Promise<string | null> => {
+): Promise<StepReport | null> => {
   const maintenance = await readMaintenance(deps, id);
   const { operation, plan } = maintenance;
   const target = operation.targets.find((other) => other.id === nodeIds[0]);
@@ -176,7 +185,7 @@ const checkNodeFinished = async (
   const failed = listNodesWithCommand(operation, plan, 'FAILED').find((node) => node.target === target);
   if (failed) throw createCommandFailure(maintenance, failed);
   const step = operation.steps.findLast((other) => other.target === target.id && other.state === 'RUNNING');
-  return step?.detail ?? `waiting until ${target.name} has finished`;
+  return relayWait(step) ?? `waiting until ${target.name} has finished`;
 };
 
 const recordEnd = async (
@@ -212,7 +221,7 @@ export const executeCommandEvent = async (
       }
       const reason = await (isStart ? tryStart(deps, run, request) : checkNodeFinished(deps, request));
       if (reason === null) return true;
-      updateStep(reason, { waitReason: reason });
+      updateStep(reason, { waitReason: toStepStatus(reason).detail });
       return null;
     };
     await waitFor(run, poll, { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs });

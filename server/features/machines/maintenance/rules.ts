@@ -2,6 +2,7 @@
 // node list.
 
 import type { Guard, Warning } from '../../../operations/operation.ts';
+import type { StepReport } from '../../../operations/step-status.ts';
 import { nodeSubject } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import {
@@ -126,13 +127,18 @@ export const getWaitReason = (
     maxUnavailable: number;
     allowsOutage?: boolean;
   },
-): string | null => {
+): StepReport | null => {
   const unavailable = nodes.filter(
     (node) =>
       node.id !== next.id && selection.has(node.id) && (working.has(node.id) || isNodeUnavailable(node)),
   );
-  if (unavailable.length >= maxUnavailable)
-    return `${formatHostnames(unavailable)} of the selection ${unavailable.length === 1 ? 'is' : 'are'} in maintenance, drained or not Ready; at most ${maxUnavailable} may be`;
+  if (unavailable.length >= maxUnavailable) {
+    const [names, verb] = [formatHostnames(unavailable), unavailable.length === 1 ? 'is' : 'are'];
+    return {
+      detail: `${names} of the selection ${verb} in maintenance, drained or not Ready; at most ${maxUnavailable} may be`,
+      summary: `${names} ${verb} unavailable`,
+    };
+  }
   // The drain and the return of any other node need a quorum.
   const started = nodes.filter(({ id }) => working.has(id));
   if (started.length > 0 && [next, ...started].some((node) => causesOutage(nodes, node)))

@@ -13,7 +13,10 @@ import { getNodeRemedy } from '../../../swarm/clusters/health/node-remedies.ts';
 import { removeUnfinishedJoins } from '../../../swarm/membership/join/unfinished-joins.ts';
 import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
-export type CauseAndSteps = Pick<DetectedProblem, 'cause' | 'next' | 'alternative' | 'precaution'>;
+export type CauseAndSteps = Pick<
+  DetectedProblem,
+  'cause' | 'briefCause' | 'next' | 'alternative' | 'precaution'
+>;
 
 /** With these causes, the engine still runs the tasks that the managers start elsewhere. */
 const cutOffCauses: ReadonlySet<HealthCause> = new Set(['NO_HEARTBEAT', 'ADDRESS_CHANGED']);

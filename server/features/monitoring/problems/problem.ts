@@ -139,6 +139,8 @@ export type Problem = {
   alternative?: NextStep;
   /** Prevents further damage without ending the problem. The cause mentions it too, for readers of plain text. */
   precaution?: NextStep;
+  /** `cause` without the command of `precaution`. Code that extends `cause` must extend this too. */
+  briefCause?: string;
   /** Another problem already explains this one. It may still raise its own alarm later. */
   isCovered?: boolean;
   /** It names a likely replacement that is outside the cluster, which a grant for the cluster does not show. */

@@ -67,9 +67,13 @@ export const refineForEphemeralHosts = (
     if (isRemovable) return [];
     const reason = ephemeralHosts.findKeepReason(host.id);
     if (reason === null) return [finding];
-    const cause = `${finding.cause}. It is ephemeral, but Skep keeps it, because ${reason}`;
+    const note = `. It is ephemeral, but Skep keeps it, because ${reason}`;
+    const causes = {
+      cause: `${finding.cause}${note}`,
+      ...(finding.briefCause && { briefCause: `${finding.briefCause}${note}` }),
+    };
     const alternative = finding.alternative && { alternative: withForget(host, finding.alternative) };
-    return [{ ...finding, cause, next: withForget(host, finding.next), ...alternative }];
+    return [{ ...finding, ...causes, next: withForget(host, finding.next), ...alternative }];
   });
   const byCluster = groupBy(ephemeralHosts.listSharedOutages(), ({ cluster }) => cluster.id);
   for (const outages of byCluster.values()) {

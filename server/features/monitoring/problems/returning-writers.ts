@@ -37,6 +37,7 @@ export const addPauseForPinnedTasks = (
     return {
       ...explanation,
       cause: `${explanation.cause}. ${formatNextStep(precaution)}`,
+      briefCause: `${explanation.cause}. ${precaution.text}`,
       precaution,
     };
   }

@@ -106,10 +106,10 @@ const waitUntilConverged = async (deps: MoveDeps, run: Run, move: MoveRecord): P
   const releaseLocks = await run.acquireLocks([...operation.locks], 0);
   const watchForStall =
     (updateStep: UpdateStep): UpdateStep =>
-    (detail, fields) => {
+    (report, fields) => {
       if (fields?.stalledSince && clock.now().getTime() - fields.stalledSince.getTime() > stallTimeoutMs)
         releaseLocks();
-      updateStep(detail, fields);
+      updateStep(report, fields);
     };
   const reportProgress = (done: number, total: number): void => run.progress({ done, total, unit: 'tasks' });
   for (const target of operation.targets) {

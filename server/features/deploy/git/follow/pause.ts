@@ -47,6 +47,7 @@ export const pauseSource = (
       reason,
       at: operation.startedAt.toISOString(),
       operationId: operation.id,
+      action: operation.action,
     },
     status: { ...status, ...dropRequest(status, toFailureInfo(createPausedFailure(stack))) },
   }));

@@ -124,7 +124,14 @@ export type SourceInputs =
   | ({ status: 'DEPLOYED' } & Pick<CollectedInputs, 'hash' | 'fingerprint'> &
       Pick<ReadyInputs, 'services' | 'mountedFiles'>);
 
-export type SourcePause = { by: string; reason: string | null; at: string; operationId: string };
+export type SourcePause = {
+  by: string;
+  reason: string | null;
+  at: string;
+  operationId: string;
+  /** The action of that operation. The pauses that 0.5.0 and earlier stored lack it. */
+  action?: string;
+};
 
 export type GitSource = {
   /** Also the id of its actor. */

@@ -4,26 +4,24 @@ import { Failure } from '../../../../platform/failure.ts';
 import { type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import type { ProgramResult } from './run-program.ts';
 
+/** The cause of each kind, worded like a message. */
 export const fetchErrorKinds = {
-  NOT_INSTALLED: 'The server lacks git or ssh.',
-  ACCOUNT_MISSING: 'The server runs with a user id that has no account, and ssh needs one.',
-  UNREACHABLE: 'The git server cannot be reached, or reports an error.',
-  TIMEOUT: 'The fetch took longer than SKEP_GIT_SECONDS.',
-  TOO_LARGE: 'The commit is larger than SKEP_GIT_MAX_MIB, or has too many files.',
-  ACCESS_DENIED: 'The git server refused the credentials, or has no such repository.',
-  CERTIFICATE_INVALID: 'The TLS certificate of the git server is not trusted.',
-  HOST_KEY_CHANGED: 'The SSH host key is not one of the trusted keys.',
-  REDIRECTED: 'The git server redirects to another URL.',
-  REF_MISSING: 'The branch or tag does not exist.',
-  OTHER: 'See the message.',
+  NOT_INSTALLED: 'the server lacks git or ssh',
+  ACCOUNT_MISSING: 'the server runs with a user id that has no account, and ssh needs one',
+  UNREACHABLE: 'the git server cannot be reached, or reports an error',
+  TIMEOUT: 'the fetch took longer than SKEP_GIT_SECONDS',
+  TOO_LARGE: 'the commit is larger than SKEP_GIT_MAX_MIB, or has too many files',
+  ACCESS_DENIED: 'the git server refused the credentials, or has no such repository',
+  CERTIFICATE_INVALID: 'the TLS certificate of the git server is not trusted',
+  HOST_KEY_CHANGED: 'the SSH host key is not one of the trusted keys',
+  REDIRECTED: 'the git server redirects to another URL',
+  REF_MISSING: 'the branch or tag does not exist',
+  OTHER: 'git reports an error',
 } as const;
 export type FetchErrorKind = keyof typeof fetchErrorKinds;
 
 /** For those who may not see the repository. The message of a failure can have its URL, or any text of the git server. */
-export const describeFetchErrorKind = (kind: FetchErrorKind): string =>
-  kind === 'OTHER'
-    ? 'git reports an error'
-    : fetchErrorKinds[kind].replace(/^The /, 'the ').replace(/\.$/, '');
+export const describeFetchErrorKind = (kind: FetchErrorKind): string => fetchErrorKinds[kind];
 
 export class FetchError extends Failure {
   readonly kind: FetchErrorKind;

@@ -27,7 +27,10 @@ export const repositoryUrlSchema = z
       return parseRepositoryUrl(text).href;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      return refuse(context, [error.message.replace(/^the URL /, ''), error.hint].filter(Boolean).join('; '));
+      return refuse(
+        context,
+        [error.details.inputProblem ?? error.message, error.hint].filter(Boolean).join('; '),
+      );
     }
   });
 

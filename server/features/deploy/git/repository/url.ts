@@ -18,7 +18,7 @@ const scpPattern = /^((?:[^@/:]+@)?(?:\[[\da-f:.]+\]|[^@/:[\]]+)):(?![:]|\/\/)(.
 
 /** The URL may contain a token, so the message does not repeat it. */
 const invalidUrl = (problem: string, hint: string | null = null): Failure =>
-  invalidInput('input.url', `the URL ${problem}`, hint);
+  invalidInput('input.url', `the URL ${problem}`, hint, { inputProblem: problem });
 
 const parseHost = (url: URL): string => {
   // Only the parser for HTTP normalizes the other notations of an IP address.

@@ -1,9 +1,10 @@
 // The GraphQL type of a git repository, and its queries.
+import { capitalize } from '../../../../../shared/wording.ts';
 import { createdByFieldOptions } from '../../../../access/schema/created-by.ts';
 import { builder, toEnumValues, withPermission } from '../../../../graphql/builder.ts';
 import { listQueriedClusters } from '../../../../swarm/clusters/query-scope.ts';
 import { clusterField } from '../../../../swarm/clusters/schema/cluster.ts';
-import { fetchErrorKinds } from '../repository/fetch-error.ts';
+import { type FetchErrorKind, fetchErrorKinds } from '../repository/fetch-error.ts';
 import type { Repository } from '../repository/repository.ts';
 import { getFingerprint } from '../repository/ssh-keys.ts';
 import type { FetchFailure } from '../repository/store.ts';
@@ -22,7 +23,12 @@ const HostKeyRef = builder.objectRef<{ key: string }>('HostKey').implement({
 
 const FetchFailureKindEnum = builder.enumType('FetchFailureKind', {
   description: 'Why a git repository cannot be fetched.',
-  values: toEnumValues(fetchErrorKinds),
+  values: toEnumValues({
+    ...Object.fromEntries(
+      Object.entries(fetchErrorKinds).map(([kind, cause]) => [kind, `${capitalize(cause)}.`]),
+    ),
+    OTHER: 'See the message.',
+  } as Record<FetchErrorKind, string>),
 });
 
 const FetchFailureRef = builder.objectRef<FetchFailure>('FetchFailure').implement({

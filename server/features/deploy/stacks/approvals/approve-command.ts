@@ -1,5 +1,7 @@
 // Builds the command that a refusal names for approving what a deployment or rollback lacks.
+
 import { sh } from '../../../../../shared/shell-quote.ts';
+import { stdinFileName } from '../../../../../shared/stdin-file-name.ts';
 import type { LoadedSource } from '../source.ts';
 
 /** The approver may have the files in another folder, which would move relative bind mounts. */
@@ -9,7 +11,7 @@ export const formatApproveFilesCommand = ({
 }: LoadedSource): string =>
   [
     sh`skep stack approve ${stack.name}`,
-    ...files.map(({ name }) => sh`-c ${name === 'standard input' ? '-' : name}`),
+    ...files.map(({ name }) => sh`-c ${name === stdinFileName ? '-' : name}`),
     ...(stack.services.some(({ relativeBinds = [] }) => relativeBinds.length > 0)
       ? [sh`--host-folder ${folder ?? '/'}`]
       : []),

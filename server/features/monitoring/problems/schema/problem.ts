@@ -60,6 +60,10 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
     }),
     since: t.field({ type: 'DateTime', resolve: ({ since }) => new Date(since) }),
     cause: t.exposeString('cause'),
+    briefCause: t.exposeString('briefCause', {
+      nullable: true,
+      description: '`cause` without the command of `precautionStep`. Null if there is no such step.',
+    }),
     nextStep: t.field({
       type: NextStepRef,
       resolve: (problem) => withPlace(problem.next, getPlace(problem)),

@@ -1,5 +1,6 @@
 // The rules for URLs, addresses and refs of repositories. Nothing here opens a connection.
 import { expect, it } from 'vitest';
+import { repositoryUrlSchema } from '../../../../../server/features/deploy/git/repository/input.ts';
 import { checkAddresses } from '../../../../../server/features/deploy/git/repository/remote.ts';
 import {
   isValidRef,
@@ -61,4 +62,10 @@ it('accepts only refs that git cannot read as an option, a pattern or a refspec'
   const invalid = ['', '-v', '+main', 'a:b', 'refs/*', 'a b', 'a..b', 'a~1', 'a@{1}', 'a/', 'a.lock', '.a'];
   expect([...valid, ...invalid].filter(isValidRef)).toEqual(valid);
   expect([null, 'main', 'refs/tags/v1'].map(toFullRef)).toEqual(['HEAD', 'refs/heads/main', 'refs/tags/v1']);
+});
+
+it('words the problem of an input without a subject, because its path is the subject', () => {
+  expect(repositoryUrlSchema.safeParse('http://example.org/infra.git').error?.issues[0]?.message).toBe(
+    'uses plain HTTP, which is allowed only for this machine; use HTTPS or SSH',
+  );
 });

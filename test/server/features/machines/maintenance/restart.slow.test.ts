@@ -41,6 +41,25 @@ describe(`a maintenance that waits for a restart, on ${enginesLabel}`, () => {
     await expectSuccess(id);
   });
 
+  it('names what the user can do, for as long as the step waits', async () => {
+    const id = await startMaintenance();
+    await lab.waitForStep(id, 'go-ahead', 'is drained');
+    const readStep = async () => {
+      const query = 'query($id: ID!) { operation(id: $id) { steps { name detail summary awaitedAction } } }';
+      const { operation } = await lab.system.graphql(query, { id });
+      return operation.steps.find(({ name }: { name: string }) => name === 'go-ahead');
+    };
+    const summary = `${at(lab.system.members, 1).host.hostname} is drained and continues after a restart of its engine`;
+    expect(await readStep()).toMatchObject({
+      detail: `${summary}, or after skep maintenance proceed`,
+      summary,
+      awaitedAction: 'SKIP_RESTART',
+    });
+    await restartWithAgent();
+    await expectSuccess(id);
+    expect(await readStep()).toMatchObject({ summary: null, awaitedAction: null });
+  });
+
   it('notices a restart while the server was down', async () => {
     const id = await startMaintenance();
     await lab.system.server.stop();

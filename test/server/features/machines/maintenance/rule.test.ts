@@ -110,9 +110,10 @@ it('reports which node it waits for, and why', () => {
   const wait = (id: string, working: string[], all = observed(nodes, 'm0'), maxUnavailable = 5) =>
     getWaitReason(all, at(id, all), { selection, working: new Set(working), maxUnavailable });
   expect(wait('w0', [])).toBeNull();
-  expect(wait('w0', ['w1'], undefined, 1)).toBe(
-    'w1 of the selection is in maintenance, drained or not Ready; at most 1 may be',
-  );
+  expect(wait('w0', ['w1'], undefined, 1)).toEqual({
+    detail: 'w1 of the selection is in maintenance, drained or not Ready; at most 1 may be',
+    summary: 'w1 is unavailable',
+  });
   expect(wait('m1', ['m2'])).toBe('manager m2 is in maintenance; managers go one at a time');
   expect(wait('m1', [], observed(nodes, undefined))).toMatch(/^the managers have no leader/);
   const oneDown = nodes.map((node) => ({ ...node, up: node.id !== 'm2' }));

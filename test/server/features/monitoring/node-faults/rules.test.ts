@@ -9,8 +9,12 @@ import {
   removeDisproved,
 } from '../../../../../server/features/monitoring/node-faults/rejections.ts';
 import { isDiskFull } from '../../../../../server/features/monitoring/node-faults/track-disks.ts';
+import { Failure } from '../../../../../server/platform/failure.ts';
 import type { RegistryFault } from '../../../../../server/swarm/clusters/health/node-faults.ts';
-import { classifyRegistryError } from '../../../../../server/swarm/registries/read-image.ts';
+import {
+  classifyRegistryError,
+  explainRegistryError,
+} from '../../../../../server/swarm/registries/read-image.ts';
 import type { Task } from '../../../../../server/swarm/tasks/tasks.ts';
 import { at } from '../../../../support/at.ts';
 import { buildService, parseHistory, type ServiceOptions } from '../../../../support/task-history.ts';
@@ -152,4 +156,9 @@ it.each<[string, total: number, free: number, freeInodes: number, starts: boolea
   const bytes = { diskTotalBytes: total, diskUsedBytes: total - free };
   const amounts = { ...bytes, inodesTotal: 1e6, inodesUsed: 1e6 - freeInodes };
   expect([isDiskFull(amounts, false), isDiskFull(amounts, true)]).toEqual([starts, stays]);
+});
+
+it('takes a timeout of the engine for an unreachable registry, whatever its message', () => {
+  const timeout = new Failure('ENGINE_TIMEOUT', 'no answer in time');
+  expect(explainRegistryError('ghcr.io', timeout, false).message).toContain('cannot reach ghcr.io');
 });
