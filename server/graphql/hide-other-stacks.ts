@@ -25,7 +25,8 @@ export const listStackPrefixes = (name: string): string[] =>
   [...name.matchAll(/_/g)].map(({ index }) => name.slice(0, index));
 
 /** Moves and removals of volumes name the containers that use a volume, which may belong to no service. */
-const containerPattern = /(?<=the container )[\w.-]+(?= uses | used | did not stop |, which )/g;
+const containerPattern =
+  /(?<=the (?:running )?container )[\w.-]+(?= uses | used | started | did not stop |, which )/g;
 
 /** @param hiddenIds are removed where they are the `target` of a warning or a step. */
 const mapMessages = (

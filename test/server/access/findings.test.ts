@@ -114,6 +114,20 @@ describe('the subjects of a finding', () => {
   });
 });
 
+it.each([
+  'the container dump uses it',
+  'the running container dump uses it',
+  'the container dump started on it while it was read',
+  'the container dump did not stop on web-1',
+  'the container dump used the data on web-1 during the move',
+  'is also used by the container dump, which Skep does not stop',
+])('hides a standalone container from a team: %s', (message) => {
+  const author = { clusterId: 'c', actor: { kind: 'API_KEY', id: 'owner', name: '' } } as const;
+  expect(hideOtherStacks(toReader('team'), author, { message }).message).toBe(
+    message.replace('dump', '[of another stack]'),
+  );
+});
+
 it('puts the steps that keep data first when it merges findings', () => {
   const [keepA, keepB, dropA, dropB] = ['keep a', 'keep b', 'drop a', 'drop b'].map((text) => nextStep(text));
   const merged = mergeFindings([
