@@ -34,6 +34,11 @@ describe(`a maintenance with commands, on ${enginesLabel}`, () => {
     );
   const listDrained = async (): Promise<string[]> =>
     (await lab.getAvailabilities()).flatMap((value, index) => (value === 'drain' ? [at(names, index)] : []));
+  const listAwaitedActions = async (): Promise<string[]> => {
+    const query = 'query($id: ID!) { operation(id: $id) { steps { awaitedAction } } }';
+    const { operation } = await lab.system.graphql(query, { id: await findMaintenance() });
+    return operation.steps.flatMap(({ awaitedAction }: any) => awaitedAction ?? []);
+  };
   const reboot = (name: string) => reboots.reboot(lab.system, name);
   afterEach(async () => {
     for (const { id } of await listOpen())
@@ -71,6 +76,7 @@ describe(`a maintenance with commands, on ${enginesLabel}`, () => {
     await lab.system.server.start();
     await lab.waitForStep(id, 'go-ahead', 'continues after its reboot');
     expect(await listDrained()).toEqual([first.node]);
+    expect(await listAwaitedActions()).toEqual(['SKIP_REBOOT']);
     await reboot(first.node);
 
     const second = await command.next();
@@ -90,6 +96,7 @@ describe(`a maintenance with commands, on ${enginesLabel}`, () => {
     expect(err).toContain(`The command for ${names[3]} exited with 255`);
     expect(await listDrained()).toEqual([names[3]]);
     expect((await skep(`maintenance roll ${workers} --exec true --proceed none`)).code).toBe(3);
+    expect(await listAwaitedActions()).toEqual(['SKIP_COMMAND']);
 
     const result = skep(/skep (maintenance exec .*)/.exec(err.split('To repeat')[1] ?? '')?.[1] ?? '');
     for (const node of names.slice(3)) {

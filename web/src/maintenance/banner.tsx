@@ -1,7 +1,7 @@
 // A banner that leads to the running maintenance of a cluster.
 
 import { LinkButton } from '../ui/button.tsx';
-import { formatNamesOrCount as formatNames } from '../ui/format.ts';
+import { formatNamesOrCount } from '../ui/format.ts';
 import { Banner } from '../ui/notice.tsx';
 import { getNodeProgress } from './node-progress.ts';
 import { useOpenMaintenances } from './use-open-maintenances.ts';
@@ -18,7 +18,7 @@ export const MaintenanceBanner = ({ cluster }: { cluster: string }) => {
       actions={<LinkButton href="/nodes/maintenance">Open maintenance</LinkButton>}
     >
       {progress && `${progress.done} of ${progress.total} ${progress.unit} done. `}
-      {waiting.length > 0 && `Waiting for you on ${formatNames(waiting, 'node')}.`}
+      {waiting.length > 0 && `Waiting for you on ${formatNamesOrCount(waiting, 'node')}.`}
     </Banner>
   );
 };

@@ -6,7 +6,7 @@ import type { RemedyProps } from '../actions/remedy-button.tsx';
 import { needsConsent } from '../actions/risks.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { FoldedFields } from '../ui/field.tsx';
-import { formatNamesOrCount as formatNames, plural } from '../ui/format.ts';
+import { formatNamesOrCount, plural } from '../ui/format.ts';
 
 const fullDryRuns = new WeakMap<LiveOperation, LiveOperation>();
 
@@ -37,7 +37,7 @@ export const withBriefDryRun = (action: Action): Action => ({
 });
 
 const describeServices = (names: readonly string[], one: string, many: string): string | false =>
-  names.length > 0 && `${formatNames(names, 'service', 2)} ${names.length === 1 ? one : many}.`;
+  names.length > 0 && `${formatNamesOrCount(names, 'service', 2)} ${names.length === 1 ? one : many}.`;
 
 const summarize = ({ impact, warnings }: LiveOperation): string => {
   const unplaceable = impact?.unplaceable ?? [];

@@ -17,7 +17,7 @@ import type { ClusterSummary } from '../frame/situation.tsx';
 import { parseLabels } from '../hosts/join-options.ts';
 import { useLiveList, useLiveQuery, useRequest } from '../live/live.tsx';
 import { Checkbox, Choice, FoldedFields, TextField } from '../ui/field.tsx';
-import { formatNamesOrCount as formatNames, plural } from '../ui/format.ts';
+import { formatNamesOrCount, plural } from '../ui/format.ts';
 import { CheckboxList, SelectField } from '../ui/list-fields.tsx';
 import { FoldedDryRun, withBriefDryRun } from './brief-dry-run.tsx';
 import { emptyLoadBalancerDraft, LoadBalancerFields, toLoadBalancerInput } from './load-balancer-fields.tsx';
@@ -228,7 +228,7 @@ export const StartMaintenanceDialog = ({
         <p role="status" className="quiet">
           {matchingNodes.length === 0
             ? 'No node fits.'
-            : `${formatNames(
+            : `${formatNamesOrCount(
                 matchingNodes.map(({ hostname }) => hostname),
                 'node',
                 6,
