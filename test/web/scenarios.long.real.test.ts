@@ -123,12 +123,20 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
 
     it('a service without a running task is fixed from the overview, in at most four clicks', async () => {
       const { nodes } = await server.graphql('{ nodes { edges { node { id } } } }');
-      for (const { name } of hands)
-        await server.perform('updateNodeLabels', {
+      for (const { name } of hands) {
+        const input = {
           nodes: nodes.edges.map(({ node }: { node: { id: string } }) => node.id),
           remove: [name],
           reason: 'relabel after disk swap',
+        };
+        // A swarm that is created in the console has full protection.
+        expect((await server.perform('updateNodeLabels', input)).failure?.code).toBe('PROTECTED_SERVICE');
+        const forced = await server.perform('updateNodeLabels', {
+          ...input,
+          override: ['PROTECTED_SERVICE'],
         });
+        expect(forced.state).toBe('SUCCEEDED');
+      }
       for (const clicks of await both((hand) => fixMissingTasks(hand, hand.name)))
         expect(clicks).toBeLessThanOrEqual(4);
       expect(faults.flat()).toEqual([]);
