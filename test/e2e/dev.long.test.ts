@@ -10,7 +10,8 @@ import { reservePort } from '../../lab/processes.ts';
 import { until } from '../support/until.ts';
 
 const checkout = resolve(import.meta.dirname, '../..');
-const notCopied = /^(?:\.git|\.lab|data|test|bench|packages\/manual|dist\/inside-.*)$|node_modules|\.map$/;
+const notCopied =
+  /^(?:\.git|\.lab|data|test\/(?!fixtures)[^/]+|bench|packages\/manual|dist\/inside-.*)$|node_modules|\.map$/;
 
 /** @returns false if the process group has no process left. */
 const signalGroup = ({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean => {

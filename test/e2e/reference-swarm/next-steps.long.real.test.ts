@@ -73,8 +73,15 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
       .replace('NODE NODE', 'worker1 worker2')
       .replace('skep service update', '$& --detach');
     console.log(`${text}: ${line}`);
+    const { code, err } = await runOnWorkstation(installation.swarm, line);
+    // An earlier step has turned on full protection, which refuses to remove a Down node with data.
+    if (line.startsWith('skep decommission')) {
+      expect(err).toContain('To do it anyway: --override protected-data');
+      expect(await listNodes()).toContain(dataHost);
+      await installation.run(`${line} --override protected-data --reason 'lost for good'`);
+    }
     // A ping of the lost host fails, and so does a command that reports problems.
-    await installation.run(line).catch((error: Error) => expect(error.message).toMatch(/^ping |exit code 7/));
+    else if (!line.startsWith('ping ')) expect([0, 7], `${line}\n${err}`).toContain(code);
     const [tasksAfter, nodesAfter] = await Promise.all([listRunningTasks(), listNodes()]);
     for (const service of servers) {
       const own = tasksBefore.filter((task) => task.startsWith(`${service}.`));
