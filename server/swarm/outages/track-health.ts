@@ -6,7 +6,12 @@ import { toNodeScalars } from '../clusters/changes/record-differences.ts';
 import { type Cluster, getReportedHealth, type ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { diagnoseNode } from '../clusters/health/diagnose-node.ts';
-import { agentGraceMs, getDetectionMs, getHealthDelayMs } from '../clusters/health/health-delays.ts';
+import {
+  agentGraceMs,
+  getDetectionMs,
+  getHealthDelayMs,
+  isSameFault,
+} from '../clusters/health/health-delays.ts';
 import type { Diagnosis, NodeHealth } from '../clusters/health/node-health.ts';
 import { getEarliest, getElapsedMs } from './period.ts';
 import type { AbsenceTracker } from './track-absences.ts';
@@ -79,7 +84,10 @@ export const createHealthTracker = ({
     if (state === node.health.state && cause === node.health.cause) return null;
     const [now, host, before] = [clock.now(), hosts.findByMember(node.id), previous.get(node.id)];
     if (state === 'HEALTHY' && isStartingWhileDrained(node, host)) return null;
-    const since = before?.cause === cause ? getEarliest(before.since, now) : findSilenceStart(host, now);
+    const since =
+      before && isSameFault(before.cause, cause)
+        ? getEarliest(before.since, now)
+        : findSilenceStart(host, now);
     const differsSince = getEarliest(before?.differsSince ?? since, now);
     candidates.set(node.id, { cause, since, differsSince });
     // Docker has already waited before it lists a node as Down, but the agent's connection may be outdated.

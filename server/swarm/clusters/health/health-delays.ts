@@ -11,6 +11,7 @@ import {
 } from '../cluster.ts';
 import { parseSwarmSettings } from '../settings.ts';
 import type { Diagnosis } from './node-health.ts';
+import type { Quorum } from './quorum.ts';
 
 /** An agent reports its engine as unreachable for one poll whenever its event stream breaks. */
 export const engineGraceMs = 3_000;
@@ -29,6 +30,17 @@ const getSilenceDelayMs = (cluster: Cluster, hasConnectedManager: boolean): numb
   if (getClusterState(cluster) === 'QUORUM_LOST') return 0;
   return hasConnectedManager ? maxElectionMs + reachabilityGraceMs : agentGraceMs;
 };
+
+const getUnreachableDelayMs = ({ managers, reachable, needed, tolerates }: Quorum): number => {
+  // The leader itself may be the one that is cut off. The others then elect a new leader, who knows better.
+  if (managers - reachable >= needed) return maxElectionMs + reachabilityGraceMs;
+  // A leader without a majority soon steps down, and nothing more is known until the time for an election is over.
+  return tolerates < 0 ? agentGraceMs / 2 : agentGraceMs;
+};
+
+/** Whether the time of the earlier cause counts for the later one. An election starts before the leader steps down. */
+export const isSameFault = (earlier: Diagnosis['cause'], later: Diagnosis['cause']): boolean =>
+  earlier === later || (earlier === 'MANAGER_UNREACHABLE' && later === 'NO_QUORUM');
 
 /** @param hasConnectedManager whether an agent reports a running manager, which may be holding an election. */
 export const getHealthDelayMs = (
@@ -52,8 +64,7 @@ export const getHealthDelayMs = (
     case 'CLUSTER_UNREACHABLE':
       return getSilenceDelayMs(cluster, hasConnectedManager);
     case 'MANAGER_UNREACHABLE':
-      // A leader without a majority soon steps down, and nothing more is known until the time for an election is over.
-      return getClusterQuorum(cluster).tolerates < 0 ? agentGraceMs / 2 : agentGraceMs;
+      return getUnreachableDelayMs(getClusterQuorum(cluster));
     case 'AGENT_SILENT':
     case 'NOT_MANAGER':
       return agentGraceMs;
