@@ -146,14 +146,15 @@ describe.skipIf(browserSkipReason)(
       await page.unrouteAll({ behavior: 'wait' });
     });
 
-    it('wraps the output of a crash on a phone, and shows only one "…" button', async () => {
+    it('wraps the output of a crash on a phone, and shows only one "…" button for the page', async () => {
       const cause = `${'starting '.repeat(10)}parameter not set`;
       const { ID } = (await createWithDocker('forum', `echo ${cause}; exit 1`, 1)) as { ID: string };
       await open('forum');
       await page.setViewportSize({ width: 390, height: 844 });
       const log = page.locator('[data-failed-task] pre', { hasText: cause });
       expect(await log.evaluate((pre) => pre.scrollWidth - pre.clientWidth)).toBe(0);
-      expect(await page.locator('.i-more:visible').count()).toBe(1);
+      // Each problem has a menu of its own.
+      expect(await page.locator('.i-more:visible:not([data-problem] *)').count()).toBe(1);
       await page.setViewportSize({ width: 1400, height: 900 });
       await callDocker(at(swarm.system.members, 0).host, 'DELETE', `/services/${ID}`);
     });

@@ -77,7 +77,6 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       await page.getByText(`${host.hostname} is ready for maintenance`).waitFor();
       await host.start();
       await page.getByRole('button', { name: 'Continue', exact: true }).click();
-      await confirmAction(page.getByRole('dialog'), 'Continue', 'rebooted');
       await page.getByText(`The maintenance of ${host.hostname} is done`).waitFor();
       expect(page.url()).toBe(nodeUrl);
       await installation.swarm.waitUntilReady();
@@ -117,6 +116,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       await page.goto(`${url}nodes`);
       const dialog = await chooseAction(page, 'Maintenance and checks', 'Start maintenance');
       await dialog.getByText('All', { exact: true }).click();
+      await openOptions(dialog);
       await dialog.getByRole('checkbox', { name: /^Managers first/ }).check();
       await dialog.getByText('Load balancer', { exact: true }).click();
       const response = page.waitForResponse((item) =>
@@ -124,7 +124,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       );
       await dialog.getByLabel('Seconds to settle').fill('15');
       expect((await (await response).json()).data.act.targets[0].name).toBe('manager');
-      await dialog.locator('[data-code=MANAGER_OUTAGE]').waitFor();
+      await dialog.locator('[data-code=MANAGER_OUTAGE]:visible').waitFor();
       await getConsent(dialog).waitFor();
     });
 

@@ -164,7 +164,7 @@ describe.skipIf(engines.kind === 'real')('maintenance behind a load balancer', (
     const input = { nodes: [lab.ids[1]], proceed: 'HOOK', hook: 'lb', returnHook: 'lb' };
     hook.respondWith(500);
     expect((await lab.perform('rollMaintenance', input)).failure.hint).toContain(
-      `--availability active ${hostname}; after that, start`,
+      `--availability active ${hostname}. Start the maintenance again`,
     );
     hook.respondWith(204);
     const { state, warnings } = await lab.perform('rollMaintenance', { ...input, ...shortDeadline });
