@@ -86,6 +86,8 @@ const checkProblems = async ({ lab, home, writer, substitute }: Model): Promise<
   expect(problems).toHaveLength(1);
   expect(problems[0]?.cause).toContain(getHostname(home));
   expect(problems[0]?.cause).toContain(`What it writes now stays on ${getHostname(writer)}`);
+  // A task on a stale copy is reported at once. The step to give up the data follows when its move is recorded.
+  expect(problems[0]?.alternativeStep?.command).toContain('accept-move');
 };
 
 /** Only a pin to the home passes, and the refusal of any other names the home or the stale copy. */

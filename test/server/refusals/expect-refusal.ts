@@ -37,7 +37,8 @@ const toValidationResult = ({
   state,
   failure,
   guards,
-  warnings,
+  // Only a dry run has this warning, while a concurrent case holds the same lock.
+  warnings: warnings.filter(({ code }: { code: string }) => code !== 'WAITS_FOR_OPERATION'),
   impact,
   targets,
   overrides,
