@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Hosts } from '../../../../hosts/registry.ts';
 import type { Warning } from '../../../../operations/operation.ts';
 import { warnAboutEach } from '../../../../operations/task-effect.ts';
+import { ignoreFailure } from '../../../../platform/failure.ts';
 import { formatNextStep, nextStep } from '../../../../platform/next-step.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
@@ -25,6 +26,7 @@ import type { Task } from '../../../tasks/tasks.ts';
 import { hasNotEnded, isEnding } from '../../../tasks/tasks.ts';
 import { getCachedImpactState } from '../../impact-state.ts';
 import { getServiceKind, isScheduled } from '../../kinds/service-kind.ts';
+import type { ReadServices } from '../../read.ts';
 import type { CachedService } from '../../state.ts';
 import type { DataPlace } from '../locate-data.ts';
 import { isHome } from '../locate-data.ts';
@@ -35,7 +37,7 @@ import type { LocalDataDeps } from '../warnings/local-data-warnings.ts';
 import type { ClusterState, Transition } from './cluster-states.ts';
 import { getServiceIn, mayAffect } from './cluster-states.ts';
 
-export type ExposureDeps = LocalDataDeps & { hosts: Hosts };
+export type ExposureDeps = LocalDataDeps & { hosts: Hosts; services: Pick<ReadServices, 'one'> };
 
 type ServiceWithPlaces = {
   service: CachedService;
@@ -175,6 +177,8 @@ const findExposedService = async (
   transitions: readonly Transition[],
   service: CachedService,
 ) => {
+  // The cache may lack a task that has just started on its data. This read updates it; if it fails, the cache decides.
+  await deps.services.one(cluster.id, service.id).catch(ignoreFailure);
   const findAll = () => {
     const subject = withPlaces(deps, cluster, service);
     return transitions.flatMap((transition) => {

@@ -225,6 +225,23 @@ describe.each(['DATA', 'FULL'])('at the level %s', (protection) => {
     await swarm.waitForTasks(name, home);
   });
 
+  it('accepts a label for another node once the service is back, even if Skep has not observed that', async () => {
+    const name = await startDatabase('back');
+    await expectSuccess(setAvailability(home, 'DRAIN'));
+    await waitForTaskState(name, 'PENDING');
+    await expectRefusal(label(other, name), name);
+    // The watcher that reads tasks also reads secrets, so it gets no further.
+    const engine = getSimulatedEngine(manager.host);
+    engine.fault({ match: 'GET /secrets', kind: 'hold', times: 1 });
+    await until(() => engine.faultsLeft() === 0, 'the watcher waits');
+    await expectSuccess(setAvailability(home, 'ACTIVE'));
+    await until(
+      async () => (await listTasks(manager.host)).some(({ Status }) => Status.State === 'running'),
+      'the engine runs a task',
+    );
+    await expectSuccess(label(other, name));
+  });
+
   describe('a global service', () => {
     const global = { mode: { Global: {} } };
 
