@@ -31,5 +31,8 @@ export const deriveOlderServerGroupKey = (message: string, hostName: string): st
 
 /** Whether a server rejected a whole query, because it lacks the root field or the type of a fragment. */
 export const isUnknownQueryError = (error: unknown): boolean =>
-  error instanceof Error &&
-  /^(?:Cannot query field "\w+" on type "Query"|Unknown type ")/.test(error.message);
+  /^(?:Query\.)?\w+$/.test(findUnknownCoordinate(error) ?? '');
+
+/** Whether a server rejected a request for a type, field, argument or input field that its schema lacks. */
+export const isSchemaMismatch = (error: Error): boolean =>
+  findUnknownCoordinate(error) !== null || /Field "\w+" is not defined by type /.test(error.message);

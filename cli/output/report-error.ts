@@ -3,6 +3,7 @@ import { CommanderError } from 'commander';
 import { getErrorMessage } from '../../shared/error-message.ts';
 import { CliError } from '../cli-error.ts';
 import { type ExitStatus, exitStatusFromError } from '../exit-codes.ts';
+import { isSchemaMismatch } from '../older-server.ts';
 import {
   formatCodes,
   formatError,
@@ -26,10 +27,6 @@ type ClientError = Error & {
   status?: number | null;
   url?: string | null;
 };
-
-/** Matches GraphQL's messages for a field, argument or type that the server's schema lacks. */
-const isSchemaMismatch = (message: string): boolean =>
-  /^Cannot query field |^Unknown (argument|type) |Field "\w+" is not defined by type /.test(message);
 
 /** Node's fetch wraps the connection error in an error of its own. */
 const findCause = ({ cause }: Error): NodeJS.ErrnoException | null => {
@@ -92,7 +89,7 @@ const schemaMismatchHint =
 const reportServerError = (error: ClientError, command: string): ExitStatus => {
   const { code = 'INTERNAL', requestId } = error;
   const finding = toFinding(error);
-  const isMismatch = isSchemaMismatch(error.message);
+  const isMismatch = isSchemaMismatch(error);
   const lines = [
     `Error: ${getRefusalCause({ ...finding, code }, command)}`,
     ...formatSubjects(finding),

@@ -1,5 +1,5 @@
 // `skep` selects fields that the server of an earlier release does not have, and still works with it.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -26,6 +26,7 @@ import { loadGrantFormatter, resolveGrants } from '../../cli/grants.ts';
 import { lacksMachineFilter } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/output/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
+import { readReleases } from '../../scripts/read-releases.mjs';
 import { parseGrant } from '../../shared/grants.ts';
 import { createCliRunner } from '../support/skep.ts';
 
@@ -171,9 +172,7 @@ const negotiate = (released: GraphQLSchema, document: unknown, age = 0): { text:
 };
 
 const documentsByName = { ...documents };
-const releases = readdirSync(new URL('../fixtures/releases/', import.meta.url)).filter(
-  (name) => !['README.md', 'fb85647'].includes(name),
-);
+const releases = readReleases().map(({ name }) => name);
 
 it.each(releases)('adapts the documents of all commands that %s had to that release', (release) => {
   const released = buildSchema(readFixture(release, 'schema.graphql'));
