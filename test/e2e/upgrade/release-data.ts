@@ -77,7 +77,7 @@ const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>):
       if (name === 'summaryParts' && /install (?:line|command)/.test(inner?.text))
         return toStableSummary(inner.text);
       // Without agents, every node that is not down soon becomes unknown.
-      if (name === 'health' && ['HEALTHY', 'UNKNOWN'].includes(inner?.state)) return '…';
+      if (name === 'health' && ['HEALTHY', 'IMPAIRED', 'UNKNOWN'].includes(inner?.state)) return '…';
       // The duration of an ongoing outage grows.
       if (inner?.isEndExact !== undefined && inner.endedAt === null)
         return { ...inner, durationSeconds: '…', summary: '…' };
@@ -285,6 +285,13 @@ export const testReleaseData = (
       expect((await send(server, { key: null, body, headers })).data?.viewer).toEqual({
         name: stack.account.name,
       });
+    });
+
+  const { overriddenCheck } = release;
+  if (overriddenCheck)
+    it('keeps the check that an operation has overridden', async () => {
+      const { operation, check, reason } = overriddenCheck;
+      expect(await readOperation(graphql, operation)).toMatchObject({ overrides: [check], reason });
     });
 
   const { usage } = release;

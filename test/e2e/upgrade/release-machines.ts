@@ -28,7 +28,7 @@ export const testReleaseMachines = (name: string, getServer: () => ServerProcess
   const { adminKey, cluster, data, downNode, endedAt, machines } = readReleaseInfo(name);
   if (!data || !machines) return;
   const graphql = createRequester(() => getServer().url, adminKey);
-  const { source, target, pinnedService, finishedMove, openMove } = data;
+  const { source, target, pinnedService, automaticallyPinnedService, finishedMove, openMove } = data;
   const { outage, installCommand, removedHost } = machines;
 
   const readInstallCommand = async (): Promise<unknown> => {
@@ -54,6 +54,18 @@ export const testReleaseMachines = (name: string, getServer: () => ServerProcess
         data: [{ source: `${service}_data`, hostname, movedTo: null }],
       });
   });
+
+  if (automaticallyPinnedService)
+    it('keeps an automatic pin', async () => {
+      const query = `{ service(id: "${automaticallyPinnedService}", allowStale: true) {
+        pin { isAutomatic isInEffect hosts { hostId } }
+      } }`;
+      expect((await graphql(query)).service.pin).toEqual({
+        isAutomatic: true,
+        isInEffect: true,
+        hosts: [{ hostId: source.hostId }],
+      });
+    });
 
   it('knows the stale copy that the finished move left', async () => {
     const { targets } = await createPerform(getServer().url, adminKey)('removeStaleVolume', {

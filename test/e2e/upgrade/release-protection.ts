@@ -1,5 +1,5 @@
-// Checks that a cluster still protects its data after an upgrade. A refusal needs a manager, so the one that the
-// release recorded connects again.
+// Checks that a cluster still protects its data and knows an impaired node after an upgrade. Both need a manager, so
+// the one that the release recorded connects again.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import type { RecordedManager } from '../../fixtures/record-manager.ts';
 import { createPerform } from '../../support/perform.ts';
 import { getReleaseFile, readReleaseInfo } from '../../support/releases.ts';
 import { until } from '../../support/until.ts';
+import { waitForProblem } from '../../support/wait-for-problem.ts';
 
 type Options = {
   /** The fixture's folder. */
@@ -45,7 +46,7 @@ const replayManager = async ({ name, server, dir, clockEnv }: Options): Promise<
 };
 
 export const expectDataProtected = async (options: Options): Promise<void> => {
-  const { adminKey, cluster, data } = readReleaseInfo(options.name);
+  const { adminKey, cluster, data, impairedNode } = readReleaseInfo(options.name);
   const { url } = options.server;
   const graphql = createRequester(() => url, adminKey);
   await replayManager(options);
@@ -54,9 +55,22 @@ export const expectDataProtected = async (options: Options): Promise<void> => {
     'the server has read the cluster',
   );
   // Only the level FULL adds pins and refuses to stop a service.
-  expect(await graphql('{ clusters { protection } }')).toEqual({ clusters: [{ protection: 'DATA' }] });
+  const isFull = data?.automaticallyPinnedService !== undefined;
+  expect(await graphql('{ clusters { protection } }')).toEqual({
+    clusters: [{ protection: isFull ? 'FULL' : 'DATA' }],
+  });
+  if (impairedNode) {
+    // The node has no agent here, which hides its fault from its health, but not from the problems.
+    const query = `{ node(ref: "${impairedNode.id}") { health { cause } } }`;
+    await until(
+      async () => (await graphql(query)).node.health.cause === 'AGENT_SILENT',
+      'the node is diagnosed',
+    );
+    const { what } = await waitForProblem({ graphql }, 'TASKS_REJECTED');
+    expect(what).toBe(`${impairedNode.hostname} rejects tasks of ${impairedNode.services.join(', ')}`);
+  }
   // The maintenance of the release is still open.
-  const override = ['CONCURRENT_DRAIN'];
+  const override = ['CONCURRENT_DRAIN', ...(isFull ? ['PROTECTED_SERVICE'] : [])];
   const drain = { cluster, nodes: [data?.source.hostname], dryRun: true, override, reason: 'a test' };
   const perform = createPerform(url, adminKey);
   expect((await perform('drainNodes', drain)).failure).toMatchObject({
@@ -65,4 +79,11 @@ export const expectDataProtected = async (options: Options): Promise<void> => {
   });
   const overridden = await perform('drainNodes', { ...drain, override: [...override, 'PROTECTED_DATA'] });
   expect(overridden.failure).toBeNull();
+  if (isFull)
+    expect(
+      (await perform('drainNodes', { ...drain, override: ['CONCURRENT_DRAIN', 'PROTECTED_DATA'] })).failure,
+    ).toMatchObject({
+      code: 'PROTECTED_SERVICE',
+      message: expect.stringContaining(`${data?.automaticallyPinnedService}`),
+    });
 };
