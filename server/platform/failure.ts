@@ -55,7 +55,8 @@ export const failureCodes = {
   HOST_CONNECTED: 'The host is in use. Let it leave its swarm or revoke it first.',
   NO_LEADER: 'The managers have no leader: an election runs, or quorum is lost.',
   CLUSTER_SPLIT: 'Two running swarms have the same id. Stop the wrong one.',
-  TASKS_RUNNING: 'A host still runs tasks of a node that has left its swarm. Follow the hint to stop them.',
+  TASKS_RUNNING:
+    'A host still runs old tasks, such as those of a node that has left its swarm. Follow the hint to stop them.',
   STALE_NETWORK: 'A host still has a network of a swarm that it has left. Restart Docker there.',
   CLUSTER_NOT_EMPTY: 'The cluster to rebuild into already has services or repositories.',
   HAS_QUORUM: 'The cluster has a leader and a quorum, so it needs no recovery.',

@@ -143,6 +143,7 @@ import { createSecretOrConfigAction } from '../swarm/secrets/create.ts';
 import { removeSecretOrConfigAction } from '../swarm/secrets/remove.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
 import { acceptDataMoveAction } from '../swarm/services/data/accept-move.ts';
+import { createOldWriterCheck } from '../swarm/services/data/await-old-writers.ts';
 import type { DataTracker } from '../swarm/services/data/inventory/tracker.ts';
 import { listPinLabelsOfHost } from '../swarm/services/data/pins/labels.ts';
 import { pinServiceAction } from '../swarm/services/data/pins/pin.ts';
@@ -263,7 +264,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     rotateCaAction(deps),
     promoteNodesAction(deps),
     demoteNodesAction(deps),
-    setNodeAvailabilityAction(deps),
+    setNodeAvailabilityAction({ ...deps, oldWriters: createOldWriterCheck(deps) }),
     drainNodesAction(deps),
     updateNodeLabelsAction(deps),
     joinHostsAction({

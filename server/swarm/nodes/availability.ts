@@ -1,10 +1,11 @@
 // The setNodeAvailability action sets nodes to active, pause or drain. It completes when a manager shows the
-// change; drainNodes also waits for the tasks.
+// change; drainNodes also waits for the tasks. An activation first waits for old tasks that write data.
 // https://docs.docker.com/engine/swarm/manage-nodes/#change-node-availability
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { skipTarget } from '../../operations/skip-targets.ts';
 import { noEffect } from '../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { nodeSubject, withMessage } from '../../platform/finding.ts';
@@ -18,6 +19,18 @@ import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
 import { createResponseCheck, type RespondingDeps } from './responding-nodes.ts';
+
+/** Checks nodes for old tasks that write to the same data as a task that their activation would start. */
+export type OldWriterCheck = {
+  /**
+   * A node that is Down stops no task, so this does not wait for it.
+   * @returns false if the operation was cancelled meanwhile.
+   * @throws Failure TASKS_RUNNING if an old task outlasts its grace period.
+   */
+  waitUntilStopped(run: Run, clusterId: string, nodeId: string): Promise<boolean>;
+  /** Warns of those nodes that are Down. */
+  listWarnings(clusterId: string, nodes: readonly NodeObservation[]): Warning[];
+};
 
 const inputSchema = nodesInputSchema.extend({ availability: z.enum(['ACTIVE', 'PAUSE', 'DRAIN']) });
 
@@ -74,8 +87,15 @@ export const setNodeAvailabilityAction = ({
   find,
   change,
   guards,
+  oldWriters,
   ...deps
-}: NodeEffectDeps & RespondingDeps & { find: FindNodes; change: NodeUpdater; guards: DrainGuards }) =>
+}: NodeEffectDeps &
+  RespondingDeps & {
+    find: FindNodes;
+    change: NodeUpdater;
+    guards: DrainGuards;
+    oldWriters: OldWriterCheck;
+  }) =>
   defineAction({
     ...setNodeAvailabilityMutation,
     traits: { stackAccess: 'none', outOfService: {}, waitsForTasks: 'never' },
@@ -104,7 +124,10 @@ export const setNodeAvailabilityAction = ({
             ...holds,
             ...checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)),
           ],
-          warnings: await warnOfSilentNodes(deps, activated),
+          warnings: [
+            ...(await warnOfSilentNodes(deps, activated)),
+            ...oldWriters.listWarnings(clusterId, activated),
+          ],
           effect:
             availability === 'ACTIVE'
               ? await predictNodeEffect(deps, clusterId, state.nodes, changed)
@@ -117,6 +140,8 @@ export const setNodeAvailabilityAction = ({
       run.forEachTarget(
         async (target) => {
           if (target.id === null) return;
+          if (availability === 'ACTIVE' && !(await oldWriters.waitUntilStopped(run, clusterId, target.id)))
+            return skipTarget(target, 'cancelled while its old tasks were stopping');
           const isChanged = await setAvailability({ change }, run, clusterId, target.id, availability);
           if (!isChanged) markUnchanged(run, target);
         },

@@ -27,15 +27,19 @@ import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { listStrandedServices } from '../../../swarm/nodes/stranded-services.ts';
 import { formatRecord } from '../../../swarm/services/data/inventory/record.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
+import { postponeActivation } from '../../../swarm/services/data/old-writers.ts';
 import { warnAboutWaitingTasks } from '../../../swarm/services/data/warnings/waiting-tasks.ts';
 import { getCachedImpactState } from '../../../swarm/services/impact-state.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
+import type { Usage } from '../../inspect/usage/usage.ts';
+import { listReportedContainers } from './detect-containers.ts';
 import type { DetectedProblem, Explanation } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   db: Database;
   state: SwarmState;
   dataTracker: DataTracker;
+  usage: Usage;
 };
 /** Most steps need no model, so it is built on first use. */
 type Context = Deps & { cluster: Cluster; getModel(): Promise<ClusterModel> };
@@ -188,6 +192,11 @@ const findRisks = async (
 const checkStep = async (context: Context, finding: DetectedProblem, step: NextStep): Promise<NextStep> => {
   if (finding.kind === 'SINGLE_MANAGER') return choosePromotion(context, step, 2);
   if (finding.kind === 'EVEN_MANAGERS') return choosePromotion(context, step, 1);
+  const { state, cluster, hosts, usage } = context;
+  const postponed = postponeActivation(state, cluster, step, (id) =>
+    listReportedContainers(usage.getHostTasks(hosts.findByMember(id)?.id ?? '')),
+  );
+  if (postponed !== step) return postponed;
   const risks = await findRisks(context, finding, step);
   return risks.length === 0 ? step : { ...step, text: `${step.text} (${risks.join('; ')})` };
 };

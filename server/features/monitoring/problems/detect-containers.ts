@@ -156,18 +156,23 @@ const detectOnMember = (
   };
 };
 
+export const listReportedContainers = (
+  reportedTasks: ReadonlyMap<string, ReportedTask>,
+): (OldTask & { isPaused: boolean })[] =>
+  [...reportedTasks].map(([taskId, { service, serviceName, isPaused }]) => ({
+    taskId,
+    serviceId: service,
+    serviceName,
+    isPaused,
+  }));
+
 /** @param reportedTasks the tasks that the host's agent reports, by id. */
 export const detectContainerProblems = (
   sources: Sources,
   host: Host,
   reportedTasks: ReadonlyMap<string, ReportedTask>,
 ): DetectedProblem[] => {
-  const tasks = [...reportedTasks].map(([taskId, { service, serviceName, isPaused }]) => ({
-    taskId,
-    serviceId: service,
-    serviceName,
-    isPaused,
-  }));
+  const tasks = listReportedContainers(reportedTasks);
   if (host.report?.swarm?.localState !== 'INACTIVE')
     return tasks.flatMap((task) => detectOnMember(sources, host, task) ?? []);
   // The last report of a host that was switched off right after its leave can still have its tasks.

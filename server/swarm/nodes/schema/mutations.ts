@@ -19,7 +19,7 @@ operationMutation(demoteNodesMutation, {
 });
 operationMutation(setNodeAvailabilityMutation, {
   description:
-    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Safety checks: LOCAL_DATA for a node that replaceHost holds back; LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP. Warns if you activate a node that does not respond.',
+    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Safety checks: LOCAL_DATA for a node that replaceHost holds back; LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP. Warns if you activate a node that does not respond. An activation waits while an old task on the node writes to the data of a waiting one, unless the node is Down. Codes: TASKS_RUNNING if that task outlasts its grace period.',
   fields: (t) => ({ ...nodesFields(t), availability: t.field({ type: AvailabilityEnum, required: true }) }),
 });
 operationMutation(updateNodeLabelsMutation, {

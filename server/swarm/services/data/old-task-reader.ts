@@ -14,7 +14,7 @@ type Deps = { state: SwarmState; dataTracker: DataTracker };
 /** The grace period of a task whose service is unknown. It is generous, because the task may be a database. */
 const unknownGraceSeconds = 60;
 
-const toGraceSeconds = (service: CachedService | null): number =>
+export const toGraceSeconds = (service: CachedService | null): number =>
   Math.ceil(service ? (service.stopGraceSeconds ?? defaultStopGraceSeconds) : unknownGraceSeconds);
 
 /** A stack that was removed and deployed again has new service ids, but the same volumes. */

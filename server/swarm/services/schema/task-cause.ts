@@ -6,6 +6,7 @@ import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
 import { placementRules, type Refusal } from '../../tasks/placement.ts';
+import { postponeActivation } from '../data/old-writers.ts';
 import type { TaskReason } from '../task-explainer.ts';
 
 const PlacementRuleEnum = builder.enumType('PlacementRule', {
@@ -57,7 +58,7 @@ builder.objectField(TaskRef, 'cause', (t) =>
       const reason = await explainTask.explain(cluster.id, task, scope);
       const service = state.service(cluster.id, task.serviceId ?? '');
       const place = { cluster: cluster.id, stack: service && getStackName(service) };
-      return reason && { ...reason, next: withPlace(reason.next, place) };
+      return reason && { ...reason, next: withPlace(postponeActivation(state, cluster, reason.next), place) };
     },
   }),
 );
