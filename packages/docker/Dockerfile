@@ -1,7 +1,7 @@
 # Server and agent as images, from what `npm run pack` left in dist/. In the checkout's folder:
 #   docker build --file packages/docker/Dockerfile --target server --tag skep-server .
 #   docker build --file packages/docker/Dockerfile --target agent --tag skep-agent .
-# BASE can be any image with Node 20.19 or newer and a user `node`.
+# BASE can be any image with Node 20.19, or 22.3 or newer, and a user `node`.
 ARG NODE=24
 ARG BASE=node:${NODE}-bookworm-slim
 

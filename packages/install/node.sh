@@ -143,5 +143,5 @@ find_node() {
     *-musl) example=", on Alpine with 'apk add nodejs'" ;;
     *) example= ;;
   esac
-  fail "This host needs Node.js 20.19 or newer below /usr. Install it from a package for all users$example, then run the install command again."
+  fail "This host needs Node.js 20.19, or 22.3 or newer, below /usr. Install it from a package for all users$example, then run the install command again."
 }

@@ -136,7 +136,9 @@ export const createAgentInstall = ({
   const sendNode = async (response: ServerResponse): Promise<void> => {
     nodeHash ??= hashNodeBinary();
     if ((await nodeHash) === null) {
-      response.writeHead(404).end('install Node.js 20.19 or newer: https://nodejs.org/en/download\n');
+      response
+        .writeHead(404)
+        .end('install Node.js 20.19, or 22.3 or newer: https://nodejs.org/en/download\n');
       return;
     }
     if (activeNodeDownloads >= maxNodeDownloads) {
