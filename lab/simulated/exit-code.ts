@@ -1,9 +1,10 @@
 // Defines which commands exit by themselves in a simulated container, when, and with which code: `true`,
-// `false`, `echo`, scripts of `echo` and `sleep` that end with `exit`, commands that run out of memory, and one
+// `false`, `echo`, scripts that reach `exit` (shell-script.ts), commands that run out of memory, and one
 // that fails because of a file that it reads. Also defines which health checks fail.
 import { getNumber, getObject, getStrings, type JsonObject } from './json-fields.ts';
 import type { Cluster } from './model.ts';
 import { failsOnMountedFile } from './mounted-files.ts';
+import { simulateTaskScript } from './shell-script.ts';
 
 const EXIT_CODES: Readonly<Record<string, number>> = {
   true: 0,
@@ -12,18 +13,13 @@ const EXIT_CODES: Readonly<Record<string, number>> = {
   'sh -c exec head -c 60000000 /dev/zero > /dev/shm/full': 137,
 };
 
-const exitingScript = /^sh -c ((?:(?:echo [^;]*|sleep [\d.]+); *)*)exit (\d+)$/;
-
 /** Returns how a task's command ends, or null if it runs until it is stopped. */
 export const predictExit = (cluster: Cluster, spec: JsonObject): { code: number; afterMs: number } | null => {
   const container = getObject(spec, 'ContainerSpec');
   const command = [...getStrings(container, 'Command'), ...getStrings(container, 'Args')].join(' ');
   if (failsOnMountedFile(cluster, spec)) return { code: 1, afterMs: 0 };
-  const [, statements = '', scriptCode] = exitingScript.exec(command) ?? [];
-  const code = command.startsWith('echo ') ? 0 : (scriptCode ?? EXIT_CODES[command]);
-  const sleeps = [...statements.matchAll(/(?:^|; *)sleep ([\d.]+)/g)];
-  const afterMs = sleeps.reduce((sum, [, seconds]) => sum + Number(seconds) * 1_000, 0);
-  return code === undefined ? null : { code: Number(code), afterMs };
+  const code = command.startsWith('echo ') ? 0 : EXIT_CODES[command];
+  return code === undefined ? simulateTaskScript(spec).exit : { code, afterMs: 0 };
 };
 
 /** Returns when a container with the health check `false` or `exit 1` is unhealthy, or null for any other. */
@@ -37,6 +33,6 @@ export const predictUnhealthyMs = (spec: JsonObject): number | null => {
 export const exitsOnSigterm = (spec: JsonObject): boolean => {
   const container = getObject(spec, 'ContainerSpec');
   return [...getStrings(container, 'Command'), ...getStrings(container, 'Args')].some((word) =>
-    word.includes('trap "exit 0" TERM'),
+    /trap (["'])exit 0\1 TERM/.test(word),
   );
 };
