@@ -14,6 +14,7 @@ const longestFiles = [
   'backup/refusals.long',
   'maintenance/roll.slow',
   'web/main-job.slow',
+  'demo-crawl/demo-crawl.slow',
   'restart/services-killed.long',
   'web/live.long',
   'cli/docker-flags.long',
