@@ -250,6 +250,21 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('option', { name: 'Scale shop_api' }).waitFor();
     });
 
+    it.each([
+      ['query ShellTasks', /\/shell$/],
+      ['query NetworkPage', /^\/networks\/./],
+    ])('does not say that an object is missing if its %s fails', async (query, pathPattern) => {
+      const { page } = await openBrowserSession(browser);
+      await page.route('**/graphql', (route) =>
+        route.request().postData()?.includes(query) ? route.abort() : route.continue(),
+      );
+      await signIn(page, getConsoleUrl(system), system.server.adminKey);
+      const [path = ''] = pages.find(([candidate]) => pathPattern.test(candidate)) ?? [];
+      await page.evaluate((to) => history.pushState(null, '', to), path);
+      await page.getByRole('alert').getByText('The server does not answer').waitFor();
+      expect(await page.getByRole('main').innerText()).not.toMatch(/not found|was removed/);
+    });
+
     it('a viewer sees all pages', async () => {
       const { page, faults } = await openBrowserSession(browser);
       await signIn(page, getConsoleUrl(system), viewerKey);

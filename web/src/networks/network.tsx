@@ -89,10 +89,15 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   const missingHosts = useHostsMissingService(cluster, id);
   if (loading) return <Loading what="the network" />;
   const network = data?.network;
+  if (!network && errors.length > 0)
+    return (
+      <Page title="Network" breadcrumbs={path}>
+        <ErrorList errors={errors} onRetry={reload} />
+      </Page>
+    );
   if (!network)
     return (
       <Page title="Network not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
-        <ErrorList errors={errors} onRetry={reload} />
         <Link className="b" href={`/activity?target=${id}`}>
           Show its history
         </Link>

@@ -160,7 +160,10 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   if (loading) return <Loading what="the service" />;
   if (data?.service) return <ShellPage cluster={cluster} service={data.service} />;
   return (
-    <Page title="Service not found" breadcrumbs={[{ title: 'Services', href: '/services' }]}>
+    <Page
+      title={errors.length > 0 ? 'Shell' : 'Service not found'}
+      breadcrumbs={[{ title: 'Services', href: '/services' }]}
+    >
       <ErrorList errors={errors} onRetry={reload} />
     </Page>
   );
