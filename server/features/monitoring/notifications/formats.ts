@@ -94,7 +94,7 @@ const maxJsonSymptoms = 100;
 
 /** `problem` has the field names of the API's `Problem`. A breaking change increments `version`. */
 const toJson = (notification: Notification, at: Date, consoleUrl: string) => {
-  const toStep = ({ text, command }: NextStep) => ({ text, command });
+  const toStep = ({ text, command, ask }: NextStep) => ({ text, command, ...(ask && { ask }) });
   const found = notification.type === 'webhook.test' ? null : notification;
   return {
     type: notification.type,

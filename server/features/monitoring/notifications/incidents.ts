@@ -1,22 +1,17 @@
 // Decides which notifications are due. An incident is one problem from its first message to its last. All
 // functions are pure.
 import { getDeliverySubjectId } from '../problems/detect-deliveries.ts';
-import {
-  affectsAllStacks,
-  isAtLeast,
-  type Problem,
-  type Severity,
-  type Symptom,
-} from '../problems/problem.ts';
+import { isAtLeast, type Problem } from '../problems/problem.ts';
 import type { Channel } from '../webhooks/webhook.ts';
+import { toChannelView } from './channel-view.ts';
 import type { ProblemNotification } from './notification.ts';
 
 export type Incident = {
   id: string;
   /** The problem at the time of the last message. */
   problem: Problem;
-  /** The severity and title of the last message to each channel, by channel id. */
-  sent: Readonly<Record<string, { severity: Severity; what: string }>>;
+  /** The last message to each channel, by channel id. Skep 0.6.0 and earlier did not store its kind. */
+  sent: Readonly<Record<string, Pick<Problem, 'severity' | 'what'> & Partial<Pick<Problem, 'kind'>>>>;
   /** Since when the problem is no longer listed. */
   clearedAt: Date | null;
 };
@@ -77,34 +72,27 @@ export const hasLasted = (
   return isCounting && (isEscalation ? errorMs : totalMs) >= delayMs;
 };
 
-const coversCluster = ({ clusters }: Channel, { clusterId }: Problem): boolean =>
-  clusters === null || (clusterId !== null && clusters.includes(clusterId));
-
 /** Returns the first message for each channel, or a second one if a warning has become an error. */
 export const listStartMessages = (
   problem: Problem,
-  allSymptoms: readonly Symptom[],
+  allSymptoms: readonly Problem[],
   sent: Incident['sent'],
   channels: readonly Channel[],
 ): DueMessage[] =>
   channels.flatMap((channel): DueMessage[] => {
-    const { minSeverity, stacks } = channel.channel;
     // A channel would get the news of its own failure only after it has recovered.
     if (problem.subject.id === getDeliverySubjectId(channel.id)) return [];
     const before = sent[channel.id];
     if (before && isAtLeast(before.severity, problem.severity)) return [];
-    if (!isAtLeast(problem.severity, minSeverity) || !coversCluster(channel, problem)) return [];
-    const isInStacks = ({ stack }: Symptom): boolean => stacks === null || stacks.includes(stack ?? '');
-    const symptoms = allSymptoms.filter(isInStacks);
-    const isFollowed = problem.followers?.some((stack) => stacks?.includes(stack));
-    if (!isInStacks(problem) && !isFollowed && symptoms.length === 0 && !affectsAllStacks(problem)) return [];
-    return [{ channel, type: before ? 'problem.escalated' : 'problem.started', problem, symptoms }];
+    const view = isAtLeast(problem.severity, channel.channel.minSeverity) && toChannelView(channel, problem);
+    if (!view) return [];
+    const symptoms = allSymptoms.flatMap((symptom) => toChannelView(channel, symptom) ?? []);
+    return [{ channel, type: before ? 'problem.escalated' : 'problem.started', problem: view, symptoms }];
   });
 
 /** Only channels that received the start message get the resolved message, with the same title. */
 export const listEndMessages = ({ problem, sent }: Incident, channels: readonly Channel[]): DueMessage[] =>
-  channels.flatMap((channel): DueMessage[] =>
-    sent[channel.id] && coversCluster(channel, problem)
-      ? [{ channel, type: 'problem.resolved', problem: { ...problem, ...sent[channel.id] }, symptoms: [] }]
-      : [],
-  );
+  channels.flatMap((channel): DueMessage[] => {
+    const view = sent[channel.id] && toChannelView(channel, { ...problem, ...sent[channel.id] });
+    return view ? [{ channel, type: 'problem.resolved', problem: view, symptoms: [] }] : [];
+  });

@@ -91,8 +91,8 @@ export const toMessageText = (notification: Notification, consoleUrl: string): M
     };
   }
   const level = severity === 'ERROR' ? 'ERROR' : 'WARNING';
-  const toStep = (label: string, { text, command }: NextStep) => ({
-    text: truncate(toSingleLine(`${label}: ${text}`), 300),
+  const toStep = (label: string, { text, command, ask }: NextStep) => ({
+    text: truncate(toSingleLine(`${label}: ${text}${ask ? `. Ask ${ask}` : ''}`), 300),
     // A command that was cut or changed could do something else, so it is left to the console.
     command: command && command.length <= 400 && command === toSingleLine(command) ? command : null,
   });

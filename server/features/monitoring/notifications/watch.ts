@@ -21,6 +21,7 @@ import type { WebhookSender } from '../webhooks/deliver.ts';
 import type { Deliveries } from '../webhooks/deliveries.ts';
 import type { Webhooks } from '../webhooks/registry.ts';
 import { type Channel, isChannel } from '../webhooks/webhook.ts';
+import { omitHiddenCause } from './channel-view.ts';
 import { formatNotification } from './formats.ts';
 import {
   type DueMessage,
@@ -53,6 +54,9 @@ const fromRow = ({ id, problemJson, sentJson, clearedAt }: Row): Incident => {
     clearedAt,
   };
 };
+
+/** A problem whose cause a team cannot see counts only for the channels that are limited to stacks. */
+type Exposures = { cluster: Exposure; team: Exposure };
 
 /** `incident` is null if it has ended. */
 type Change = {
@@ -91,7 +95,7 @@ export const startNotifier = async ({
 }) => {
   const [delayMs, resolveMs] = [settings.notifyDelaySeconds * 1_000, settings.notifyResolveSeconds * 1_000];
   const incidents = new Map((await db.read.incident.findMany()).map((row) => [row.problemId, fromRow(row)]));
-  const exposures = new Map<string, Exposure>();
+  const exposures = new Map<string, Exposures>();
   /** When this process first missed the problem of an incident. The time that the server was down does not count. */
   const missingSinceMs = new Map<string, number>();
   const startedAt = clock.now();
@@ -160,10 +164,14 @@ export const startNotifier = async ({
     // A disabled channel has lost its pending messages, so it starts anew when it is enabled.
     const previous = Object.entries(before?.sent ?? {});
     const sent = Object.fromEntries(previous.filter(([id]) => webhooks.find(id)?.disabled === null));
-    const isDue = exposure && hasLasted(exposure, problem, delayMs) && problem.silencedUntil === undefined;
-    const due = isDue ? listStartMessages(problem, problems.listSymptoms(problem.id), sent, channels) : [];
+    const isDue = ({ channel: { stacks } }: Channel): boolean =>
+      exposure !== undefined &&
+      problem.silencedUntil === undefined &&
+      hasLasted(stacks === null ? exposure.cluster : exposure.team, problem, delayMs);
+    const due = listStartMessages(problem, problems.listSymptoms(problem.id), sent, channels.filter(isDue));
     if (due.length === 0 && !before?.clearedAt && Object.keys(sent).length === previous.length) return null;
-    for (const { channel } of due) sent[channel.id] = { severity: problem.severity, what: problem.what };
+    for (const { channel, problem: view } of due)
+      sent[channel.id] = { kind: view.kind, severity: view.severity, what: view.what };
     const since = before?.problem.since ?? problem.since;
     const incident = { id: before?.id ?? uuidv7(), problem: { ...problem, since }, sent, clearedAt: null };
     return { problemId: problem.id, incident, messages: format(incident, due) };
@@ -190,23 +198,31 @@ export const startNotifier = async ({
       .filter(isChannel)
       .filter(({ disabled }) => disabled === null);
     const listed = problems.listAll().filter(({ severity }) => severity !== 'NOTE');
-    const listedIds = new Set(listed.map(({ id }) => id));
+    const listedById = new Map(listed.map((problem) => [problem.id, problem]));
     for (const problem of listed) {
       const { id, kind } = problem;
       const isTransient = problems.isTransient(id) || (nowMs < reconnectedAtMs && connectionKinds.has(kind));
       // A database that blocks writes also stalls the refreshes.
       const seenAtMs = kind === 'AUDIT_UNAVAILABLE' ? clock.monotonicMs() : nowMs;
-      const before = exposures.get(id) ?? createExposure(problem, seenAtMs);
-      exposures.set(id, updateExposure(before, problem, isTransient, seenAtMs));
+      const update = (before: Exposure | undefined, view: Problem): Exposure =>
+        updateExposure(before ?? createExposure(problem, seenAtMs), view, isTransient, seenAtMs);
+      const { cluster, team } = exposures.get(id) ?? {};
+      exposures.set(id, {
+        cluster: update(cluster, problem),
+        team: update(team, omitHiddenCause(problem, listedById.get(problem.causedBy ?? ''))),
+      });
       missingSinceMs.delete(id);
     }
-    for (const [id, exposure] of exposures) {
-      if (listedIds.has(id)) continue;
-      exposure.isCounting = false;
-      // The time to recover is not carried over to the service's next problem.
-      if (exposure.totalMs < 0 || nowMs - exposure.lastSeenMs >= resolveMs) exposures.delete(id);
+    for (const [id, { cluster, team }] of exposures) {
+      if (listedById.has(id)) continue;
+      for (const exposure of [cluster, team]) {
+        exposure.isCounting = false;
+        // The time to recover is not carried over to the service's next problem.
+        if (exposure.totalMs < 0) Object.assign(exposure, startExposure(0, exposure.lastSeenMs));
+      }
+      if (nowMs - cluster.lastSeenMs >= resolveMs) exposures.delete(id);
     }
-    const missing = [...incidents.values()].filter(({ problem }) => !listedIds.has(problem.id));
+    const missing = [...incidents.values()].filter(({ problem }) => !listedById.has(problem.id));
     const changes: Change[] = [];
     const addPlanned = (plan: () => Change | null): void => {
       const change = changes.length < maxBatchSize ? plan() : null;

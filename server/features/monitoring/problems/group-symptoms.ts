@@ -1,7 +1,7 @@
 // Lists each problem that another one causes under the problem at the start of that chain.
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { TrackedProblems } from './lifecycle.ts';
-import { isAtLeast, type Problem, type Symptom } from './problem.ts';
+import { isAtLeast, type Problem } from './problem.ts';
 
 /** Problems that explain each other in a circle stay listed on their own. */
 const maxChainLength = 5;
@@ -13,7 +13,7 @@ export const groupSymptoms = async ({
   coveredBy,
 }: Pick<TrackedProblems, 'problems' | 'pending' | 'coveredBy'>): Promise<{
   grouped: Map<string, Problem>;
-  symptoms: Map<string, Symptom[]>;
+  symptoms: Map<string, Problem[]>;
 }> => {
   /** An error is never listed under a warning, where a channel that takes only errors would miss it. */
   const findCause = (id: string | undefined, { severity }: Problem): Problem | undefined => {
@@ -31,7 +31,7 @@ export const groupSymptoms = async ({
     }
     return undefined;
   };
-  const symptoms = new Map<string, Symptom[]>();
+  const symptoms = new Map<string, Problem[]>();
   await mapInSlices([...problems.values(), ...pending], (problem) => {
     const root = problem.isCovered ? undefined : findRoot(problem);
     if (!root) return;

@@ -1,10 +1,11 @@
-// Shows a problem to a caller whose grant is limited to stacks: without other stacks, and with steps that it can take.
+// Shows a problem to a caller or a channel that is limited to stacks: without other stacks, and with steps that it can take.
 
 import { formatNames } from '../../../../shared/format-names.ts';
+import { isInStackScope, type StackScope } from '../../../../shared/grants.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { findWhomTeamsAsk, type GetHostAccessPermission, listCalls } from '../../../access/step-access.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
-import type { Explanation, Problem } from './problem.ts';
+import { affectsAllStacks, type Explanation, type Problem } from './problem.ts';
 
 /** A command for the cluster is left out, because only the problem of the whole cluster names its risks for other stacks. */
 const toStackStep = (step: NextStep, getHostAccess: GetHostAccessPermission): NextStep => {
@@ -39,6 +40,12 @@ export const toStackExplanation = (
 
 const askOperatorStep = nextStep('Ask an operator of the cluster');
 export const unknownExplanation: Explanation = { cause: 'the cause is not known yet', next: askOperatorStep };
+
+/** A team also learns that its cluster is down, because an empty list would say that all is well. */
+export const isVisibleToStacks = (problem: Problem, stacks: StackScope): boolean =>
+  problem.clusterId !== null &&
+  (affectsAllStacks(problem) ||
+    (problem.followers ?? [problem.stack ?? null]).some((stack) => isInStackScope(stacks, stack)));
 
 /** Lists each field, so that a new one is hidden until it is added here. */
 export const toStackView = (problem: Problem): Problem => {

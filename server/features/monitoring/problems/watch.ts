@@ -10,7 +10,7 @@ import { createFindingCollector, type FindingSources } from './collect-findings.
 import { groupSymptoms } from './group-symptoms.ts';
 import { createProblemTracker } from './lifecycle.ts';
 import { linkCauses } from './link-causes.ts';
-import { compareProblems, type Problem, type Symptom } from './problem.ts';
+import { compareProblems, type Problem } from './problem.ts';
 import { createProblemPublisher, loadPublishedProblems } from './publish.ts';
 import type { Silences } from './silences.ts';
 
@@ -32,7 +32,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   let open: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
   const publishChanges = createProblemPublisher(events, open);
   let sorted: readonly Problem[] = [...open.values()].sort(compareProblems);
-  let symptoms: ReadonlyMap<string, readonly Symptom[]> = new Map();
+  let symptoms: ReadonlyMap<string, readonly Problem[]> = new Map();
   let transientIds: ReadonlySet<string> = new Set();
   const listeners: (() => void)[] = [];
   let listOpenOperations = (): readonly Operation[] => [];
@@ -111,7 +111,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     },
     /** Also includes the problems that another one covers. */
     listAll: (): readonly Problem[] => [...open.values()],
-    listSymptoms: (id: string): readonly Symptom[] => symptoms.get(id) ?? [],
+    listSymptoms: (id: string): readonly Problem[] => symptoms.get(id) ?? [],
     /** Whether a service is listed only until its new tasks, which are still on time, have started. */
     isTransient: (id: string): boolean => transientIds.has(id),
     /** The listener is called after each refresh, also if nothing has changed. */

@@ -23,7 +23,7 @@ const defineSharedFields = (t: InputFields) => ({
   clusters: t.idList({ description: 'Only problems of these clusters.' }),
   stacks: t.stringList({
     description:
-      'Only problems of these stacks’ services and repositories, the problems that they are listed under, and errors of the whole cluster.',
+      'Only the problems that a grant for these stacks shows, with the same texts: those of their services and repositories, and outages of the whole cluster.',
   }),
   from: t.string({ description: 'The sender’s address. Required for EMAIL.' }),
   to: t.stringList({ description: 'Up to 50 addresses. Required for EMAIL.' }),

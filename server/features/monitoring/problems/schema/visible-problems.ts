@@ -3,10 +3,10 @@
 import { wholeCluster } from '../../../../../shared/grants.ts';
 import type { Context } from '../../../../graphql/context.ts';
 import type { StoredEvent } from '../../../../platform/events/event.ts';
-import { nextStep } from '../../../../platform/next-step.ts';
-import { affectsAllStacks, type Problem } from '../problem.ts';
+import { hideOutsideHost } from '../cluster-view.ts';
+import type { Problem } from '../problem.ts';
 import { diffProblems } from '../publish.ts';
-import { toStackView } from '../stack-view.ts';
+import { isVisibleToStacks, toStackView } from '../stack-view.ts';
 
 export const seesWholeCluster = ({ principals, requester }: Context, clusterId: string | null): boolean =>
   principals.authorize(requester.actor, 'cluster:read', wholeCluster(clusterId));
@@ -14,31 +14,14 @@ export const seesWholeCluster = ({ principals, requester }: Context, clusterId: 
 const seesAllHosts = ({ principals, requester }: Context): boolean =>
   principals.getClusterScope(requester.actor, 'host:read') === null;
 
-/** Leaves out the name of the likely replacement, and the step with it. */
-const hideOutsideHost = (problem: Problem): Problem => {
-  const { namesOutsideHost: _, alternative, ...rest } = problem;
-  if (problem.kind !== 'HOST_REPLACED') return rest;
-  return {
-    ...rest,
-    what: `${problem.subject.name} is gone, and a new host seems to be its replacement`,
-    next: nextStep('Ask someone with access to all clusters to check the new host'),
-    ...(alternative && { alternative }),
-  };
-};
-
-/** A team also learns that its cluster is down, because an empty list would say that all is well. */
 export const toVisibleProblem = (context: Context, problem: Problem): Problem | null => {
-  const { clusterId, stack = null } = problem;
+  const { clusterId } = problem;
   if (seesWholeCluster(context, clusterId))
     return problem.namesOutsideHost && !seesAllHosts(context) ? hideOutsideHost(problem) : problem;
   const { actor, scope } = context.requester;
   if (clusterId === null || !scope?.includesStackGrants) return null;
-  const isVisible = affectsAllStacks(problem)
-    ? context.principals.getStackScope(actor, 'cluster:read', clusterId)?.length !== 0
-    : (problem.followers ?? [stack]).some((name) =>
-        context.principals.authorize(actor, 'cluster:read', { cluster: clusterId, stack: name }),
-      );
-  return isVisible ? toStackView(problem) : null;
+  const stacks = context.principals.getStackScope(actor, 'cluster:read', clusterId);
+  return stacks?.length !== 0 && isVisibleToStacks(problem, stacks) ? toStackView(problem) : null;
 };
 
 /**

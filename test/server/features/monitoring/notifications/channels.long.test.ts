@@ -224,9 +224,11 @@ it('sends one start with cause, next step and link, and one end, also across a c
     const found = lists.flatMap((texts) => texts.filter((text) => text.includes(word)));
     return found.length === lists.length ? found : null;
   };
-  for (const text of await until(() => findTexts('Error: shop'), 'all have the start'))
-    for (const part of ['no node can run it', 'skep node update --label-add', `/services/${cluster}/`])
-      expect(text).toContain(part);
+  for (const text of await until(() => findTexts('Error: shop'), 'all have the start')) {
+    // The channel for ntfy belongs to a team, which cannot change nodes.
+    const step = chats.NTFY.received.includes(text) ? 'Ask an operator' : 'skep node update --label-add';
+    for (const part of ['no node can run it', step, `/services/${cluster}/`]) expect(text).toContain(part);
+  }
 
   await system.server.kill9();
   await system.server.start();

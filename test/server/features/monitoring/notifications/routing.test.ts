@@ -1,13 +1,21 @@
 // Which problems are listed under another, which channels get them, and when.
 import { expect, it } from 'vitest';
+import { omitHiddenCause } from '../../../../../server/features/monitoring/notifications/channel-view.ts';
+import { formatNotification } from '../../../../../server/features/monitoring/notifications/formats.ts';
 import {
   hasLasted,
+  listEndMessages,
   listStartMessages,
   startExposure,
   updateExposure,
 } from '../../../../../server/features/monitoring/notifications/incidents.ts';
 import { groupSymptoms } from '../../../../../server/features/monitoring/problems/group-symptoms.ts';
-import type { Problem, ProblemKind } from '../../../../../server/features/monitoring/problems/problem.ts';
+import {
+  type Problem,
+  type ProblemKind,
+  problemKinds,
+} from '../../../../../server/features/monitoring/problems/problem.ts';
+import { channelTypes } from '../../../../../server/features/monitoring/webhooks/channel.ts';
 import type { Channel } from '../../../../../server/features/monitoring/webhooks/webhook.ts';
 
 const createProblem = (id: string, kind: ProblemKind, more: Partial<Problem> = {}): Problem => ({
@@ -43,8 +51,8 @@ it.each([
   ['GOSSIP_BROKEN', 'CLUSTER', ['shop', 'blog']],
   ['DATA_PATH_BLOCKED', 'CLUSTER', ['shop', 'blog']],
   ['MANAGER_ADDRESS_CHANGED', 'NODE', ['shop', 'blog']],
-  ['SUBNET_FULL', 'CLUSTER', ['shop']],
-  ['NODE_DOWN', 'NODE', ['shop']],
+  ['SUBNET_FULL', 'CLUSTER', []],
+  ['NODE_DOWN', 'NODE', []],
 ] as const)(
   'sends %s of a %s with a symptom in shop to the channels of %j',
   (kind, subjectKind, expected) => {
@@ -59,6 +67,71 @@ it.each([
     );
   },
 );
+
+const createChannel = (stacks: string[] | null, clusters: string[] | null = null): Channel =>
+  ({ id: 'team', clusters, channel: { minSeverity: 'WARNING', stacks } }) as unknown as Channel;
+const step = (text: string) => ({ text, command: `skep ${text}`, mutation: null });
+
+/** Returns the start and end messages for each type of channel. */
+const formatAll = (channel: Channel, problem: Problem, symptoms: readonly Problem[] = []): string[] => {
+  const sent = { [channel.id]: { severity: problem.severity, what: problem.what } };
+  return [
+    ...listStartMessages(problem, symptoms, {}, [channel]),
+    ...listEndMessages({ id: 'i', problem, sent, clearedAt: null }, [channel]),
+  ].flatMap((message) => {
+    const endedAt = message.type === 'problem.resolved' ? new Date(1) : null;
+    const notification = { ...message, incidentId: 'i', cluster: null, endedAt, isSubjectRemoved: false };
+    return channelTypes.map((type) => formatNotification(type, notification, new Date(1), 'https://skep'));
+  });
+};
+
+it('tells a team nothing that was written for operators, whatever the kind of problem or channel', () => {
+  const forOperators = { summary: 'blog', cause: 'blog', next: step('blog'), alternative: step('blog') };
+  const own = { stack: 'shop', stackExplanation: { summary: 'full', cause: 'full', next: step('logs') } };
+  const service = { ...forOperators, subject: { kind: 'SERVICE', id: 's', name: 'web' } } as const;
+  const symptoms = [
+    createProblem('web', 'TASKS_MISSING', { ...service, ...own }),
+    createProblem('blog', 'TASKS_MISSING', { ...service, stack: 'blog' }),
+  ];
+  const variants: [more: Partial<Problem>, isSent: boolean][] = [
+    [{ ...service, ...own }, true],
+    [{ ...service, stack: 'shop' }, true],
+    [{ ...service, followers: ['blog', 'shop'] }, true],
+    [{ ...service, stack: 'blog', what: 'blog' }, false],
+    [{ subject: { kind: 'NODE', id: 'n', name: 'n' }, what: 'n rejects tasks of blog' }, false],
+  ];
+  for (const kind of Object.keys(problemKinds) as ProblemKind[]) {
+    const format = (more: Partial<Problem>): string[] =>
+      formatAll(createChannel(['shop']), createProblem('id', kind, { ...forOperators, ...more }), symptoms);
+    expect(format({}).join(), kind).not.toContain('blog');
+    // Every team sees these two, and neither belongs to a stack.
+    if (kind === 'MANAGER_ADDRESS_CHANGED' || kind === 'OLD_SWARM_RUNNING') continue;
+    for (const [more, isSent] of variants) {
+      expect(format(more), kind).toHaveLength(isSent ? 2 * channelTypes.length : 0);
+      expect(format(more).join(), kind).not.toContain('blog');
+    }
+  }
+});
+
+it('names a host outside its clusters only to a channel for all clusters', () => {
+  const more = { what: 'spare replaces n', next: step('spare'), namesOutsideHost: true };
+  const problem = createProblem('id', 'HOST_REPLACED', more);
+  expect(formatAll(createChannel(null), problem).join()).toContain('spare');
+  expect(formatAll(createChannel(null, ['c']), problem).join()).not.toContain('spare');
+});
+
+it.each([
+  ['a node that is down', 'NODE', {}, undefined],
+  ['a silenced node', 'NODE', { silencedUntil: '2027-01-01T00:00:00Z' }, 'cause'],
+  ['a node in maintenance', 'NODE', { isPlanned: true }, 'cause'],
+  ['a service of another stack', 'SERVICE', { stack: 'blog' }, undefined],
+  ['a service of its own stack', 'SERVICE', { stack: 'shop' }, 'cause'],
+  ['the whole cluster', 'CLUSTER', {}, 'cause'],
+] as const)('decides whether %s explains the problem of a team', (_, kind, more, expected) => {
+  const cause = createProblem('cause', 'NODE_DOWN', { subject: { kind, id: 'x', name: 'x' }, ...more });
+  const problem = createProblem('web', 'TASKS_MISSING', { stack: 'shop', causedBy: 'cause' });
+  expect(omitHiddenCause(problem, cause).causedBy).toBe(expected);
+});
 
 // Each letter is the severity during ten seconds.
 it.each([
