@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander';
 import { toSingleLine } from '../../shared/printable.ts';
 import { toActionFilter } from '../action-filter.ts';
 import { formatTargets } from '../cli-wording.ts';
-import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { addSubcommand, type CliRuntime, noOptions, parseGuards } from '../command.ts';
 import {
   ApiKeysDocument,
   type AuditFilter,
@@ -47,10 +47,19 @@ const columns: Column<Row>[] = [
   ],
 ];
 
+/** Servers up to 0.6.0 do not return the field. */
+const overrideColumn: Column<Row> = [
+  'OVERRIDDEN',
+  ({ overriddenChecks }) => overriddenChecks?.join(',') ?? '',
+];
+
 type Row = Omit<AuditRecordFieldsFragment, 'summaryParts'> & { summary?: string };
 
 const formatRecordLine = (row: Row): string =>
-  (row.summary === undefined ? columns.map(([, cell]) => cell(row)) : [row.at, row.summary])
+  (row.summary === undefined
+    ? [...columns, overrideColumn].map(([, cell]) => cell(row))
+    : [row.at, row.summary]
+  )
     .map(toSingleLine)
     .filter((text) => text !== '')
     .join('  ');
@@ -97,6 +106,8 @@ type AuditOptions = {
   action?: string[];
   operation?: string;
   outcome?: string;
+  overridden?: boolean;
+  overriddenCheck?: string[];
   since?: string;
   until?: string;
   last?: number;
@@ -117,6 +128,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         'audit --stack shop --summary',
         'audit --records --last 10',
         'audit --action promoteNodes --outcome REFUSED',
+        'audit --overridden --summary',
         'audit -f --format json',
         'audit verify',
       ],
@@ -134,6 +146,8 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         )
         .option('--operation <operation>', 'records of this operation')
         .option('--outcome <state>', 'records with this outcome, such as REFUSED')
+        .option('--overridden', 'changes for which a safety check failed and was overridden')
+        .option('--overridden-check <check,…>', 'the same, for any of these checks', parseGuards)
         .option('--since <time>', 'start time: 2h (ago), or 2026-11-30T08:00:00Z', parseTime)
         .option('--until <time>', 'end time', parseTime)
         .option(
@@ -157,6 +171,8 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         ...toActionFilter(action),
         operation,
         outcome: outcome?.toUpperCase(),
+        hasOverride: options.overridden || undefined,
+        overriddenChecks: options.overriddenCheck,
         from,
         to,
         actor: actor === undefined ? undefined : await resolveActorId(session, actor),
@@ -192,11 +208,14 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
           );
       };
       if (eventCursor === undefined && !printsSentences) {
+        const hasOverrides = records.some(({ overriddenChecks }) => overriddenChecks?.length);
         printList(
           // Records keep their exact times.
           { ...session, isPretty: { ...session.isPretty, out: false } },
           records.map(toRow),
-          summary ? [...columns, ['SUMMARY', (row) => row.summary ?? '']] : columns,
+          summary
+            ? [...columns, ['SUMMARY', (row) => row.summary ?? '']]
+            : [...columns, ...(hasOverrides ? [overrideColumn] : [])],
         );
         noteOlderRecords();
         return 'succeeded';

@@ -12,6 +12,7 @@ import type { Requester } from './actor.ts';
 import type { AuditLogLock } from './audit-log-lock.ts';
 import type { AuditDeps } from './deps.ts';
 import { type ExportSelection, exportLines, readRecordPages } from './export.ts';
+import { readOverriddenChecks } from './record-overrides.ts';
 import { redactRecord } from './redact-record.ts';
 import type { ResolveAuditFilter } from './resolve-filter.ts';
 import type { Installation } from './signing-keys.ts';
@@ -42,6 +43,13 @@ const querySchema = z.strictObject({
   target: idSchema.optional(),
   machine: idSchema.optional(),
   operation: idSchema.optional(),
+  hasOverride: z.stringbool({ truthy: ['true'], falsy: ['false'] }).optional(),
+  overriddenChecks: z
+    .string()
+    .min(1)
+    .max(1_000)
+    .transform((text) => text.split(','))
+    .optional(),
   from: dateTimeSchema.optional(),
   to: dateTimeSchema.optional(),
 });
@@ -51,10 +59,11 @@ const maxExports = 4;
 /** A client that reads nothing for this long is disconnected. */
 const idleTimeoutMs = 60_000;
 
+/** Programs read columns by position, so new ones come last. */
 const columns = [
   ...['seq', 'at', 'phase', 'action', 'outcome', 'actorKind', 'actorId', 'actorName', 'clusterId'],
   ...['targetsJson', 'reason', 'inputJson', 'changesJson', 'failureJson', 'durationMs', 'requestId'],
-  ...['sourceAddress', 'operationId', 'previousHash', 'hash'],
+  ...['sourceAddress', 'operationId', 'previousHash', 'hash', 'overriddenChecks'],
 ];
 
 const parseQuery = (url: string | undefined): z.infer<typeof querySchema> => {
@@ -114,7 +123,12 @@ export const createExportEndpoint = ({
 
   async function* csvRows(selection: ExportSelection): AsyncGenerator<Record<string, unknown>> {
     for await (const rows of readRecordPages(db, selection))
-      for (const row of rows) yield { ...redactRecord(row), at: row.at.toISOString() };
+      for (const row of rows)
+        yield {
+          ...redactRecord(row),
+          at: row.at.toISOString(),
+          overriddenChecks: readOverriddenChecks(row).join(' '),
+        };
   }
 
   return createEndpoint({ description: 'an export', log }, async (request, response) => {

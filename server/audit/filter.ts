@@ -14,6 +14,9 @@ export type RecordFilter = {
   /** The id of one of the record's targets, or several ids of which it must have one. */
   target?: string | readonly string[] | null | undefined;
   operation?: string | null;
+  hasOverride?: boolean | null;
+  /** Safety checks, of which the operation must have overridden one. */
+  overriddenChecks?: readonly string[] | null;
   /** Inclusive. */
   from?: Date | null;
   /** Exclusive. */
@@ -36,7 +39,7 @@ const oneOf = (column: string, values: readonly string[]): SqlCondition =>
   values.length === 0 ? ['FALSE'] : [`record."${column}" IN (${values.map(() => '?').join()})`, ...values];
 
 /**
- * Returns the conditions for everything but the target, the stack and the sequence numbers.
+ * Returns the conditions for everything but the target, the stack, overrides and the sequence numbers.
  * @param scope the ids of the visible clusters. Null means all, including records of no cluster.
  */
 export const buildConditions = (

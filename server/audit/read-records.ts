@@ -6,6 +6,7 @@ import { toIndexedStack } from '../platform/indexed-stack.ts';
 import { createSlicer } from '../platform/time-slices.ts';
 import type { RecordFilter } from './filter.ts';
 import { type RecordRow, readBatch, type Search } from './record-batches.ts';
+import { anyCheck } from './record-overrides.ts';
 import { type AuditScope, listStackRecords, listWholeClusters } from './scope.ts';
 import { narrowByTime, type SeqRange } from './time-blocks.ts';
 
@@ -29,6 +30,9 @@ const splitFilter = (filter: RecordFilter): Pick<Search, 'filter' | 'target'>[] 
     target: null,
   }));
 };
+
+const splitOverrides = ({ hasOverride, overriddenChecks }: RecordFilter): Search['overriddenCheck'][] =>
+  overriddenChecks == null ? [hasOverride ? anyCheck : null] : [...new Set(overriddenChecks)];
 
 /** Leaves out the parts of the scope that cannot have a record of the filter's stack. */
 const splitScope = (scope: AuditScope, filter: RecordFilter): Pick<Search, 'stack' | 'clusterIds'>[] =>
@@ -59,7 +63,9 @@ export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promis
   const filter = query.filter ?? {};
   const scopes = splitScope(query.scope, filter);
   const searches = splitFilter(filter).flatMap((part) =>
-    scopes.map((scope) => ({ ...part, ...scope, order })),
+    splitOverrides(filter).flatMap((overriddenCheck) =>
+      scopes.map((scope) => ({ ...part, ...scope, overriddenCheck, order })),
+    ),
   );
   const yieldIfDue = createSlicer();
   let page: RecordRow[] = [];

@@ -3,14 +3,16 @@
 import type { AuditRecord } from '../../prisma/generated/client.ts';
 import type { PreparedRead } from '../platform/database/prepared-sql.ts';
 import { allOf, buildConditions, type RecordFilter, type SqlCondition } from './filter.ts';
+import { anyCheck, overrideKind, toOverrideTargetId } from './record-overrides.ts';
 import { toStackCondition } from './scope.ts';
 import type { SeqRange } from './time-blocks.ts';
 
-/** A search with one value for each index. `filter.target` and `filter.stack` are ignored. */
+/** A search with one value for each index. `filter.target`, `filter.stack` and `filter.overriddenChecks` are ignored. */
 export type Search = {
   filter: RecordFilter;
   target: string | null;
   stack: string | null;
+  overriddenCheck: string | null;
   /** Null means all clusters, and records of no cluster. */
   clusterIds: readonly string[] | null;
   order: 'asc' | 'desc';
@@ -25,22 +27,24 @@ type Index = { table: string; key: SqlCondition; isUnordered?: boolean };
 export const batchSize = 2_000;
 
 const recordTable = '"AuditRecord" record';
+const targetTable = '"AuditTarget" target';
 const stackTable = '"AuditStack" owner';
 const primaryKey: Index = { table: recordTable, key: ['TRUE'] };
 
 /** Lists the indexes that contain every match, starting with the one that usually has the fewest entries. */
-const listIndexes = ({ filter, target, stack, clusterIds }: Search): Index[] => {
+const listIndexes = ({ filter, target, stack, overriddenCheck, clusterIds }: Search): Index[] => {
   const { operation = null, actor = null, action = null } = filter;
   const cluster = filter.cluster ?? (clusterIds?.length === 1 ? (clusterIds[0] ?? null) : null);
   const byColumns = (key: RecordFilter): Index => ({
     table: recordTable,
     key: allOf(buildConditions(key, null)),
   });
+  const byTarget = (id: string): Index => ({ table: targetTable, key: ['target."targetId" = ?', id] });
   const isPattern = stack?.endsWith('*') ?? false;
   const indexes: Index[] = [];
   if (operation !== null) indexes.push(byColumns({ operation }));
-  if (target !== null)
-    indexes.push({ table: '"AuditTarget" target', key: ['target."targetId" = ?', target] });
+  if (overriddenCheck !== null) indexes.push(byTarget(toOverrideTargetId(overriddenCheck)));
+  if (target !== null) indexes.push(byTarget(target));
   if (stack !== null)
     indexes.push({ table: stackTable, key: toStackCondition(stack), isUnordered: isPattern });
   if (actor !== null || action !== null) indexes.push(byColumns({ actor, action }));
@@ -87,14 +91,22 @@ const chooseIndex = async (sql: PreparedRead, search: Search, range: SeqRange) =
   return best;
 };
 
+const toOverrideCondition = (operator: 'EXISTS' | 'NOT EXISTS', check: string): SqlCondition => [
+  `${operator} (SELECT 1 FROM ${targetTable} WHERE target."seq" = record."seq" AND target."kind" = ? AND target."targetId" = ?)`,
+  overrideKind,
+  toOverrideTargetId(check),
+];
+
 /** `IS TRUE` hides the conditions from the query planner, which would otherwise choose an index of its own. */
-const toMatchCondition = ({ filter, target, stack, clusterIds }: Search): SqlCondition => {
+const toMatchCondition = ({ filter, target, stack, overriddenCheck, clusterIds }: Search): SqlCondition => {
   const conditions = buildConditions(filter, clusterIds);
   if (target !== null)
     conditions.push([
       'EXISTS (SELECT 1 FROM "AuditTarget" target WHERE target."targetId" = ? AND target."seq" = record."seq")',
       target,
     ]);
+  if (overriddenCheck !== null) conditions.push(toOverrideCondition('EXISTS', overriddenCheck));
+  if (filter.hasOverride === false) conditions.push(toOverrideCondition('NOT EXISTS', anyCheck));
   if (stack !== null) {
     const [text, ...values] = toStackCondition(stack);
     conditions.push([

@@ -10,6 +10,7 @@ import type { Actor } from './actor.ts';
 import { type ChainLink, chainStart, hashRecord } from './chain.ts';
 import { indexNames } from './names.ts';
 import { addClientToInput } from './record-client.ts';
+import { addOverridesToInput, anyCheck, overrideKind, toOverrideTargetId } from './record-overrides.ts';
 import { blockSize, insertBlockSql } from './time-blocks.ts';
 
 /**
@@ -47,6 +48,8 @@ export type AuditEntry = {
   reason?: string | null;
   /** Sensitive fields of specs are redacted here; the caller leaves out all other secrets. */
   input?: unknown;
+  /** For an intent, the safety checks that the request listed. For an outcome, those that were overridden. */
+  overrides?: readonly string[] | undefined;
   changes?: readonly Change[];
   failure?: FailureInfo | null;
   durationMs?: number | null;
@@ -86,7 +89,8 @@ export const createAudit = ({
       'SELECT "seq", "hash" FROM "AuditRecord" ORDER BY "seq" DESC LIMIT 1',
     );
     const targets = entry.targets ?? [];
-    const input = addClientToInput(entry.input, entry.actor);
+    const overrides = entry.overrides ?? [];
+    const input = addClientToInput(addOverridesToInput(entry.input, entry.phase, overrides), entry.actor);
     const content = {
       seq: (head?.seq ?? 0) + 1,
       at: clock.now(),
@@ -116,6 +120,13 @@ export const createAudit = ({
     await mapInSlices(ids.values(), ({ kind, id }) =>
       tx.$sql.insert('AuditTarget', { seq: row.seq, kind, targetId: id ?? '' }),
     );
+    if (entry.phase === 'OUTCOME' && overrides.length > 0)
+      for (const check of [anyCheck, ...overrides])
+        tx.$sql.insert('AuditTarget', {
+          seq: row.seq,
+          kind: overrideKind,
+          targetId: toOverrideTargetId(check),
+        });
     await indexNames(tx.$sql, row);
     if (row.seq % blockSize === 0) tx.$sql.run(insertBlockSql, [row.seq - blockSize]);
     const stack = toIndexedStack(entry.stack);

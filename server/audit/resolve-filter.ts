@@ -21,6 +21,7 @@ type NamedFilter = {
   outcome?: Reference;
   target?: Reference;
   machine?: Reference;
+  overriddenChecks?: readonly string[] | null | undefined;
   from?: TimeRange['since'];
   to?: TimeRange['until'];
 };
@@ -29,8 +30,8 @@ type Resolved<Filter> = Omit<Omit<Filter, 'machine'>, 'target'> & {
 };
 
 /**
- * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action or a reversed time range, or
- * BUSY. An unknown id is no error: it matches nothing.
+ * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action or safety check or a reversed
+ * time range, or BUSY. An unknown id is no error: it matches nothing.
  */
 export type ResolveAuditFilter = <Filter extends NamedFilter>(
   filter: Filter,
@@ -82,8 +83,10 @@ export const createResolveAuditFilter = ({
   findMachines,
   isCurrentNode,
   actionNames,
+  checkNames,
 }: {
   actionNames: readonly string[];
+  checkNames: readonly string[];
   db: Database;
   backfill: AuditBackfill;
   findNodes: (name: string, clusterIds: readonly string[] | null) => string[];
@@ -231,11 +234,21 @@ export const createResolveAuditFilter = ({
     );
   };
 
+  const assertKnownCheck = (check: string): void => {
+    if (checkNames.includes(check)) return;
+    throw invalidInput(
+      'filter.overriddenChecks',
+      `there is no safety check ${redactText(check.slice(0, 255))}`,
+      `use one of ${checkNames.join(', ')}`,
+    );
+  };
+
   return async ({ machine, ...filter }, scope) => {
     if (machine != null && filter.target != null)
       throw invalidInput('filter.machine', 'the filter has both machine and target', 'use only one of them');
     assertTimeRange({ since: filter.from, until: filter.to });
     if (filter.action != null) await checkAction(filter.action);
+    filter.overriddenChecks?.forEach(assertKnownCheck);
     const outcome = filter.outcome == null ? undefined : parseOutcome(filter.outcome);
     const [cluster] = filter.cluster == null ? [] : await resolveIds('cluster', filter.cluster, scope);
     // The cluster narrows the other names, because each cluster can have a node or service of the same name.

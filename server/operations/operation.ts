@@ -160,7 +160,10 @@ export type Operation = {
   targets: Target[];
   steps: Step[];
   guards: Guard[];
+  /** The safety checks that may fail. */
   overrides: GuardName[];
+  /** Those of `overrides` that did fail, in the validation or later. They are recorded with the outcome. */
+  overriddenChecks?: GuardName[] | undefined;
   warnings: Warning[];
   impact: Impact | null;
   progress: Progress | null;
@@ -192,7 +195,8 @@ export const lacksIntent = ({ isIntentDeferred, state }: Operation): boolean =>
 /** Whether each part of a save takes tens of milliseconds, which other callers would have to wait for. */
 export const isLargeOperation = ({ targets }: Operation): boolean => targets.length > 500;
 
-type StoredPlan = Pick<Operation, 'plan' | 'locks' | 'isIntentDeferred'> & Partial<Pick<Operation, 'stacks'>>;
+type StoredPlan = Pick<Operation, 'plan' | 'locks' | 'isIntentDeferred' | 'overriddenChecks'> &
+  Partial<Pick<Operation, 'stacks'>>;
 
 const stringifyNullable = (value: unknown): string | null => (value === null ? null : JSON.stringify(value));
 const parseNullable = <T>(text: string | null): T | null => (text === null ? null : JSON.parse(text));
@@ -218,6 +222,7 @@ export const toOperationRow = (operation: Operation): Row => ({
     locks: operation.locks,
     stacks: operation.stacks,
     isIntentDeferred: operation.isIntentDeferred,
+    overriddenChecks: operation.overriddenChecks,
   }),
   targetsJson: JSON.stringify(operation.targets),
   stepsJson: JSON.stringify(operation.steps),
@@ -281,5 +286,6 @@ export const toOperationScalars = ({
   stacks: _____,
   isIntentDeferred: ______,
   traits: _______,
+  overriddenChecks: ________,
   ...scalars
 }: Operation): unknown => scalars;

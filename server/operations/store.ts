@@ -105,13 +105,19 @@ export const createOperationStore = ({
   });
 
   const appendIntent = (tx: Transaction, emit: Emit, operation: Operation) =>
-    audit.append(tx, emit, { ...toAuditEntry(operation), phase: 'INTENT', input: operation.input });
+    audit.append(tx, emit, {
+      ...toAuditEntry(operation),
+      phase: 'INTENT',
+      input: operation.input,
+      overrides: operation.overrides,
+    });
 
   const appendOutcome = (tx: Transaction, emit: Emit, operation: Operation) =>
     audit.append(tx, emit, {
       ...toAuditEntry(operation),
       phase: 'OUTCOME',
       outcome: operation.state,
+      overrides: operation.overriddenChecks,
       changes: operation.changes,
       failure: operation.failure,
       durationMs: Math.max(0, (operation.endedAt ?? clock.now()).getTime() - operation.startedAt.getTime()),
@@ -156,7 +162,12 @@ export const createOperationStore = ({
         await yieldIfLarge(operation);
         tx.$sql.update('Operation', operation.id, toRow(stored), toRow(toStoredSnapshot(previous)));
         if (lacksIntent(previous) && !lacksIntent(operation))
-          await appendIntent(tx, emit, operation.state === 'REFUSED' ? stored : previous);
+          await appendIntent(
+            tx,
+            emit,
+            // A validation can add an implied override, which the request did not list.
+            operation.state === 'REFUSED' ? { ...stored, overrides: previous.overrides } : previous,
+          );
         await yieldIfLarge(operation);
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);
         await emitOperation(emit, 'UPDATED', operation, unsaved ?? previous);

@@ -16,14 +16,30 @@ export const overridesProtection = ({ overrides }: Pick<Operation, 'overrides'>)
 export const isProtectionGuard = ({ guard }: Pick<Guard, 'guard'>): boolean =>
   guard === 'PROTECTED_DATA' || guard === 'PROTECTED_SERVICE';
 
+type OverrideState = Pick<Operation, 'overriddenChecks'> & { overrides: readonly GuardName[] };
+
+/** Notes for the audit log that these safety checks have failed, and that the operation continues anyway. */
+export const markOverridden = (operation: OverrideState, checks: readonly GuardName[]): void => {
+  if (checks.length > 0)
+    operation.overriddenChecks = [...new Set([...(operation.overriddenChecks ?? []), ...checks])];
+};
+
+/** Call this once a safety check has failed. @returns whether the operation may continue, which is then noted. */
+export const tryOverride = (operation: OverrideState, check: GuardName): boolean => {
+  if (!operation.overrides.includes(check)) return false;
+  markOverridden(operation, [check]);
+  return true;
+};
+
 /** @throws Failure if a safety check failed and is not overridden. */
-export const checkGuards = (
-  { guards = [] }: ValidationResult,
-  { overrides }: { overrides: readonly GuardName[] },
-): void => {
-  const blocking = guards.filter(({ guard }) => !overrides.includes(guard));
+export const checkGuards = ({ guards = [] }: ValidationResult, operation: OverrideState): void => {
+  const blocking = guards.filter(({ guard }) => !operation.overrides.includes(guard));
   const first = blocking[0];
-  if (!first) return;
+  if (!first) {
+    const failed = guards.map(({ guard }) => guard);
+    markOverridden(operation, failed);
+    return;
+  }
   const names = [...new Set(blocking.map(({ guard }) => guard))].join(', ');
   const { message, ...details } = mergeFindings(blocking);
   // A script may print only the hint, which must not suggest that giving up the data is the only way.
@@ -48,6 +64,8 @@ export const validateOperation = (
   transient: object,
 ): Promise<Failure | null> =>
   trace('judge', {}, async (span) => {
+    // An operation that interrupts others is validated more than once.
+    operation.overriddenChecks = undefined;
     try {
       const {
         guards = [],

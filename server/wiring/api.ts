@@ -8,6 +8,7 @@ import { listActionNames } from '../audit/schema/actions.ts';
 import { createOpenShell } from '../features/inspect/shell/open-shell.ts';
 import type { Deps } from '../graphql/context.ts';
 import type { AgentInstall } from '../hosts/agents/install.ts';
+import { guardNames } from '../operations/operation.ts';
 import type { Operations } from '../operations/operations.ts';
 import { listClustersInScope } from '../swarm/clusters/find.ts';
 import { createFindMachines } from '../swarm/membership/machine-history.ts';
@@ -45,6 +46,7 @@ export const wireApi = ({ archive, access, inventory, agents, swarm, features, .
       db,
       backfill,
       actionNames: listActionNames(),
+      checkNames: guardNames,
       findNodes: (name, scope) => listNodeIdsByName(hosts, listClustersInScope(clusters, scope), name),
       findMachines: createFindMachines({ sql: db.sql, hosts, clusters }),
       isCurrentNode: (id) => clusters.list().some(({ nodes }) => nodes.has(id)),

@@ -16,6 +16,10 @@ export type DescribedRecord = Omit<CompletedAction, 'changes'> & {
   dataAtRisk?: string | undefined;
   /** The services that the change leaves without a task. Only an operation knows them. */
   stoppedServices?: string | undefined;
+  /** The safety checks that the request listed. Only the record of an intent has them. */
+  requestedOverrides?: readonly string[] | undefined;
+  /** The safety checks that failed and were overridden. Only the record of an outcome has them. */
+  overriddenChecks?: readonly string[] | undefined;
   /** Missing if the reader may not see them. */
   changes?: readonly Change[] | undefined;
 };
@@ -86,12 +90,18 @@ const summarizeAction = (record: DescribedRecord, verbosity: Verbosity): Descrip
   return withOccurrence(record, describeSuccess({ ...record, targets: changedTargets, changes }, verbosity));
 };
 
+const describeOverrides = ({ requestedOverrides = [], overriddenChecks = [] }: DescribedRecord): string => {
+  if (overriddenChecks.length > 0)
+    return `overrode the safety check${overriddenChecks.length > 1 ? 's' : ''} ${overriddenChecks.join(', ')}`;
+  return requestedOverrides.length > 0 ? `asked to override ${requestedOverrides.join(', ')}` : '';
+};
+
 /** Returns the two parts of the sentence, such as `deployed shop` and `app shop:1 → shop:2`. */
 export const summarizeRecord = (record: DescribedRecord, verbosity: Verbosity = 'brief'): Description => {
   const { text, values } = summarizeAction(record, verbosity);
   const risk = record.dataAtRisk && `data at risk: ${record.dataAtRisk}`;
   const stops = record.stoppedServices && `stops ${record.stoppedServices}`;
-  return { text, values: [values, stops, risk].filter(Boolean).join('; ') };
+  return { text, values: [describeOverrides(record), values, stops, risk].filter(Boolean).join('; ') };
 };
 
 /** `tried to` alone means that it failed. */

@@ -190,7 +190,7 @@ it.each(releases)('adapts the documents of all commands that %s had to that rele
 
 it.each([
   ['0.5.0', 'ApiKeysDocument', 'grants', 'createdBy'],
-  ['0.5.0', 'AuditLogDocument', 'client', null],
+  ['0.5.0', 'AuditLogDocument', 'client', 'overriddenChecks'],
   ['0.5.0', 'NodesDocument', 'health', null],
   ['0.4.0', 'AuditLogDocument', 'subjects', 'client'],
   ['0.4.0', 'NodesDocument', 'hostname', 'health'],
@@ -235,6 +235,12 @@ it('recognizes that the audit log cannot be filtered by machine', async () => {
     .request(AuditLogDocument, { filter: { machine: 'web-1' }, first: 1 })
     .catch((caught: unknown) => caught);
   expect(lacksMachineFilter(error)).toBe(true);
+});
+
+it('says that the filter for overrides needs a newer server', async () => {
+  const { code, err } = await createSkep()('audit --overridden');
+  expect(code).not.toBe(0);
+  expect(err).toContain('Update the server first');
 });
 
 it('says that the history of nodes needs a newer server, and names the audit log', async () => {

@@ -350,4 +350,20 @@ describe.skipIf(browserSkipReason)('a database that has left its data, and is th
     await confirm('Turn off protection');
     expect((await system.graphql('{ clusters { protection } }')).clusters).toEqual([{ protection: 'NONE' }]);
   });
+
+  it('lists only the changes with an overridden check under Overrides in Activity', async () => {
+    await perform('setNodeAvailability', {
+      nodes: lab.system.members.map(({ host }) => host.hostname),
+      availability: 'PAUSE',
+      override: ['LAST_ACTIVE_NODE'],
+      reason: 'freeze',
+    });
+    await lab.goto('/activity');
+    await lab.page.getByRole('button', { name: 'Overrides', exact: true }).click();
+    await until(async () => {
+      const rows = await lab.page.locator('[data-activity]').allInnerTexts();
+      expect(rows[0]).toMatch(/Paused .*overrode the safety check LAST_ACTIVE_NODE/s);
+      return rows.every((row) => row.includes('overrode'));
+    }, 'only overrides are listed');
+  });
 });

@@ -7,6 +7,7 @@ import type { Context } from '../../graphql/context.ts';
 import { nodeFilterField, resolveNodeFilter } from '../../graphql/node-filter.ts';
 import type { RecordFilter } from '../filter.ts';
 import type { AuditTarget } from '../record.ts';
+import { readOverriddenChecks } from '../record-overrides.ts';
 import type { AuditScope } from '../scope.ts';
 import { getActionEnum } from './actions.ts';
 import { AuditPhase } from './enums.ts';
@@ -34,6 +35,10 @@ export const AuditFilter = builder.inputType('AuditFilter', {
         'Id or name of a host or of one of its nodes, also if it is gone. It means the host, all nodes that it has been, and the hosts that it replaced with theirs. A name also finds the machines that had it before. Not together with `target`.',
     }),
     operation: t.id(),
+    hasOverride: t.boolean({ description: 'Whether the record has `overriddenChecks`.' }),
+    overriddenChecks: t.stringList({
+      description: 'Values of `Guard`. The record has any of them in `overriddenChecks`.',
+    }),
     since: t.field({ type: 'DateTime', description: 'At or after this time.' }),
     until: t.field({ type: 'DateTime', description: 'Before this time.' }),
     from: t.field({
@@ -78,6 +83,9 @@ export const matchesAuditFilter = (
     (filter.outcome == null || row.outcome === filter.outcome) &&
     (filter.phase == null || filter.phase.some((phase) => phase === row.phase)) &&
     (filter.operation == null || row.operationId === filter.operation) &&
+    (filter.hasOverride == null || filter.hasOverride === readOverriddenChecks(row).length > 0) &&
+    (filter.overriddenChecks == null ||
+      readOverriddenChecks(row).some((check) => filter.overriddenChecks?.includes(check))) &&
     (filter.target == null ||
       (JSON.parse(row.targetsJson) as AuditTarget[]).some(
         ({ id }) => id !== null && [filter.target].flat().includes(id),

@@ -14,6 +14,7 @@ import type { FindingDetails } from '../../platform/finding.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
 import { readRecordedClient } from '../record-client.ts';
+import { readOverriddenChecks } from '../record-overrides.ts';
 import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
 import { ActorKindEnum, AuditPhase } from './enums.ts';
 import { seesAllRecords } from './visible-records.ts';
@@ -148,6 +149,11 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
       resolve: ({ targetsJson }): AuditTarget[] => JSON.parse(targetsJson),
     }),
     reason: t.exposeString('reason', { nullable: true }),
+    overriddenChecks: t.stringList({
+      description:
+        'The safety checks that failed and were overridden, as values of `Guard`. Only an OUTCOME has them, and none of Skep 0.6.0 or earlier. The checks that a request listed are `override` in the `input` of its INTENT.',
+      resolve: readOverriddenChecks,
+    }),
     input: t.field({
       type: 'JSON',
       nullable: true,

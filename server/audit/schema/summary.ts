@@ -12,6 +12,7 @@ import { isObject } from '../../../shared/json.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { readRecordedName } from '../names.ts';
+import { readOverriddenChecks, readRequestedOverrides } from '../record-overrides.ts';
 import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
 import { AuditRecordRef } from './record.ts';
 import { seesAllRecords } from './visible-records.ts';
@@ -28,7 +29,10 @@ const readIntent = async ({ db }: Context, operationId: string): Promise<Intent 
 
 const getVisibleInput = (context: Context, intent: Intent | undefined): Request['input'] => {
   const input = intent && seesAllRecords(context, intent.clusterId) && parseRedactedInput(intent);
-  return isObject(input) ? input : undefined;
+  if (!isObject(input)) return undefined;
+  // Phrases take every field for an input of the action.
+  const { oauthClient: _, override: __, ...actionInput } = input;
+  return actionInput;
 };
 
 const findClusterName = async (
@@ -97,8 +101,11 @@ const toDescribedRecord = (row: Row, context: Context): Promise<DescribedRecord>
     changes: parseRedactedJson<DescribedRecord['changes']>(row.changesJson),
     // A sentence takes from the failure only whether a target was rolled back.
     failure: failureJson === null ? null : JSON.parse(failureJson),
+    requestedOverrides: readRequestedOverrides(row),
+    overriddenChecks: readOverriddenChecks(row),
+    // The input of an outcome has only its client and its overrides. The request is in its intent.
     input:
-      phase === 'DENIED' || usesInput(action) || mayBeRecovered(row)
+      phase !== 'OUTCOME' && (phase === 'DENIED' || usesInput(action) || mayBeRecovered(row))
         ? getVisibleInput(context, row)
         : undefined,
   };

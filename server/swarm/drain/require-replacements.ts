@@ -2,6 +2,7 @@
 
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
+import { tryOverride } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { mutationStep, nextStep } from '../../platform/next-step.ts';
@@ -40,7 +41,7 @@ export const requireReplacements = async (
     const missing = await awaitWorkload(deps, run, wait, updateStep);
     if (missing === null || run.cancel.aborted) return;
     const message = `the tasks of ${hostname} were not all replaced: ${missing}`;
-    if (run.operation.overrides.includes('WORKLOAD_INCOMPLETE'))
+    if (tryOverride(run.operation, 'WORKLOAD_INCOMPLETE'))
       return run.warn({ code: 'WORKLOAD_INCOMPLETE', message, target: nodeId });
     const override = 'to remove it anyway, use override: [WORKLOAD_INCOMPLETE] with a reason';
     const overrideStep = nextStep(

@@ -35,6 +35,10 @@ const stacks = ['shop-eu', 'shop-us', 'shop-eu_old', 'shop-us', null];
 const getMinute = (seq: number): number =>
   ({ 1500: 20_000, 3000: -5, 4001: -9 })[seq] ?? (seq > 5_400 ? seq - 4_000 : seq);
 
+const checks = ['LOCAL_DATA', 'HOSTS_SKEP', 'PORT_BLOCKED'];
+const getOverrides = (seq: number): string[] =>
+  checks.filter((_, index) => seq % (index * 40 + 1) === 0 && seq % 5 > 0);
+
 /** Appends records of all sorts. Some values are in most records, and some in very few. */
 const withHistory = async () => {
   const { db } = await createTemporaryDatabase();
@@ -62,6 +66,7 @@ const withHistory = async () => {
             { kind: 'HOST', id: pick(things, 4), name: '' },
             { kind: 'HOST', id: null, name: 'nobody' },
           ],
+          overrides: getOverrides(seq),
           operationId: `operation-${Math.floor(seq / 10)}`,
         });
       }
@@ -72,6 +77,7 @@ const withHistory = async () => {
     record,
     stack: owners.get(record.seq) ?? null,
     targetIds: (JSON.parse(record.targetsJson) as { id: string }[]).map(({ id }) => id),
+    overridden: record.phase === 'OUTCOME' ? getOverrides(record.seq) : [],
   }));
   return { db, rows };
 };
@@ -81,12 +87,14 @@ type Rows = Awaited<ReturnType<typeof withHistory>>['rows'];
 const findExpected = (rows: Rows, { filter, scope, above, below, order, take }: RecordQuery) => {
   const is = (requested: unknown, value: unknown): boolean => requested == null || requested === value;
   const matches = rows.filter(
-    ({ record, stack, targetIds }) =>
+    ({ record, stack, targetIds, overridden }) =>
       is(filter?.cluster, record.clusterId) &&
       is(filter?.actor, record.actorId) &&
       is(filter?.action, record.action) &&
       is(filter?.outcome, record.outcome) &&
       is(filter?.operation, record.operationId) &&
+      is(filter?.hasOverride, overridden.length > 0) &&
+      (filter?.overriddenChecks?.some((check) => overridden.includes(check)) ?? true) &&
       (filter?.actions == null || filter.actions.includes(record.action)) &&
       (filter?.phase == null || filter.phase.includes(record.phase)) &&
       (filter?.stack == null || isInStackScope([filter.stack], stack)) &&
@@ -124,6 +132,8 @@ const anyQuery: fc.Arbitrary<RecordQuery> = fc.record({
     phase: rarely(fc.subarray([...phases])),
     target: rarelyOneOf([...things, 'node-rare', ['node-1', 'node-rare']]),
     operation: rarelyOneOf([null, 'operation-3', 'operation-600']),
+    hasOverride: rarely(fc.boolean()),
+    overriddenChecks: rarely(fc.subarray(checks)),
     from: rarely(anySeq.map(at)),
     to: rarely(anySeq.map(at)),
     fromSeq: rarely(anySeq),
@@ -204,6 +214,11 @@ describe.skipIf(postgresLacks('EXPLAIN QUERY PLAN'))('a page is found by an inde
     const plans: [RecordQuery['filter'], RegExp][] = [
       [{}, /^SEARCH record USING INTEGER PRIMARY KEY \(rowid>\? AND rowid<\?\)/],
       [{ target: 'node-1' }, /AuditTarget_targetId_seq_idx \(targetId=\? AND seq>\? AND seq<\?\)/],
+      [{ hasOverride: true }, /AuditTarget_targetId_seq_idx \(targetId=\? AND seq>/],
+      [
+        { overriddenChecks: ['PORT_BLOCKED'], actor: 'key-1' },
+        /AuditTarget_targetId_seq_idx \(targetId=\? AND seq>/,
+      ],
       [{ actor: 'key-1' }, /AuditRecord_actorId_seq_idx \(actorId=\? AND seq>/],
       [{ action: 'drainNodes' }, /AuditRecord_action_seq_idx \(action=\? AND seq>/],
       [

@@ -26,6 +26,8 @@ type RecordGroup = {
   id: string;
   title: string;
   phases?: readonly AuditPhase[];
+  /** The server applies this filter, so it finds rare records in the whole log. */
+  hasOverride?: true;
   includes?: (record: AuditRecord) => boolean;
 };
 
@@ -49,6 +51,7 @@ const groups: readonly RecordGroup[] = [
   { id: 'keys', title: 'API keys', includes: ({ actor }) => actor.kind === 'API_KEY' },
   { id: 'outside', title: 'Outside Skep', includes: ({ actor }) => actor.kind === 'EXTERNAL' },
   { id: 'failed', title: 'Failed', includes: ({ outcome }) => outcome !== null && outcome !== 'SUCCEEDED' },
+  { id: 'overrides', title: 'Overrides', hasOverride: true },
   outageGroup,
   {
     id: 'access',
@@ -71,11 +74,12 @@ const filterParams = [
   'to',
 ] as const;
 
-const toAuditFilter = (search: URLSearchParams, { phases }: RecordGroup): AuditFilter => {
+const toAuditFilter = (search: URLSearchParams, { phases, hasOverride }: RecordGroup): AuditFilter => {
   const requestedPhases = search.get('phase')?.split(',') as AuditPhase[] | undefined;
   const entries = filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name)]] : []));
   return {
     ...Object.fromEntries(entries),
+    hasOverride,
     phase: requestedPhases ?? [...(phases ?? ['OUTCOME', 'OBSERVED'])],
   };
 };
@@ -142,6 +146,7 @@ export default () => {
     const params = new URLSearchParams(
       filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name) ?? '']] : [])),
     );
+    if (group.hasOverride) params.set('hasOverride', 'true');
     params.set('format', format);
     return `/audit/export?${params}`;
   };

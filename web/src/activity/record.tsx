@@ -67,6 +67,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
             Who: `${actor.name}, ${formatEnum(actor.kind)}${actor.client ? `, through ${actor.client}` : ''}`,
             Kind: formatEnum(phase),
             Result: outcome && formatEnum(outcome),
+            'Overridden checks': record.overriddenChecks.join(', ') || null,
             Objects: targets.map(({ kind, name }) => `${formatEnum(kind)} ${name}`).join(', ') || null,
             Cluster: record.cluster?.name,
             Operation: operationId && <Link href={`/activity/${operationId}`}>{operationId}</Link>,
@@ -77,7 +78,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
           }}
         />
       </Section>
-      {input !== null && input !== undefined && (
+      {phase !== 'OUTCOME' && input !== null && input !== undefined && (
         <Section title={phase === 'OBSERVED' ? 'Source' : 'Request'}>
           <pre className="diff">
             <span>{JSON.stringify(input, null, 2)}</span>

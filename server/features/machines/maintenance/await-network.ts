@@ -1,7 +1,9 @@
 // Keeps a maintenance from going on until the overlay network of a node works as well as before its drain.
+
 import { sh } from '../../../../shared/shell-quote.ts';
 import { formatDirections } from '../../../hosts/format-directions.ts';
 import type { Run } from '../../../operations/action.ts';
+import { tryOverride } from '../../../operations/validation.ts';
 import { computeDeadline, waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -225,7 +227,7 @@ export const waitForTables = async (
       updateStep,
     });
     if (reason === null) return;
-    if (!run.operation.overrides.includes('WORKLOAD_INCOMPLETE') && !shouldStop() && !run.cancel.aborted)
+    if (!shouldStop() && !run.cancel.aborted && !tryOverride(run.operation, 'WORKLOAD_INCOMPLETE'))
       throw new Failure(
         'WORKLOAD_INCOMPLETE',
         `${name} is back, but its services did not find each other after ${seconds} seconds: ${reason}`,

@@ -1,5 +1,7 @@
 // Keeps a maintenance from taking the next node while services still miss the tasks of an earlier one.
+
 import type { Run } from '../../../operations/action.ts';
+import { tryOverride } from '../../../operations/validation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -74,7 +76,11 @@ export const waitForServices = async (
       updateStep,
     );
     if (missing === null) return;
-    if (!isOverridden && work.waitEndedBy === undefined && !run.cancel.aborted)
+    if (
+      work.waitEndedBy === undefined &&
+      !run.cancel.aborted &&
+      !tryOverride(run.operation, 'WORKLOAD_INCOMPLETE')
+    )
       throw new Failure(
         'WORKLOAD_INCOMPLETE',
         `${name} is back, but its services were not complete after ${seconds} seconds: ${missing}`,

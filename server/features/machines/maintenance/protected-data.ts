@@ -2,7 +2,7 @@
 
 import type { Run } from '../../../operations/action.ts';
 import { awaitRemedy, type StepStatus } from '../../../operations/step-status.ts';
-import { overridesProtection } from '../../../operations/validation.ts';
+import { markOverridden, overridesProtection } from '../../../operations/validation.ts';
 import { formatNextStep } from '../../../platform/next-step.ts';
 import { protectsData } from '../../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
@@ -25,7 +25,13 @@ export const explainDataRisk = async (
   next: NodeObservation,
 ): Promise<StepStatus | null> => {
   const cluster = deps.clusters.find(clusterId);
-  if (graceful || !cluster || !protectsData(cluster) || overridesProtection(run.operation)) return null;
+  if (
+    graceful ||
+    !cluster ||
+    !protectsData(cluster) ||
+    run.operation.overriddenChecks?.includes('PROTECTED_DATA')
+  )
+    return null;
   if (skipsDrain(deps, clusterId, nodes, next)) return null;
   const [last, atMs] = [lastRisks.get(run), run.clock.monotonicMs()];
   if (last && atMs - last.atMs < recheckMs) return last.reason;
@@ -33,6 +39,10 @@ export const explainDataRisk = async (
   const { known, unchecked } = findDataRisks(deps, cluster, effect, ({ nodeId }) => nodeId === next.id);
   const risk = known[0] ?? unchecked[0];
   if (!risk) return null;
+  if (overridesProtection(run.operation)) {
+    markOverridden(run.operation, ['PROTECTED_DATA']);
+    return null;
+  }
   const remedy = risk.nextSteps?.find(({ command }) => command);
   const reason = awaitRemedy(
     `${next.hostname} waits, because ${risk.title}${remedy ? `. ${formatNextStep(remedy)}` : ''}`,

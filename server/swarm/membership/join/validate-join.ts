@@ -9,6 +9,7 @@ import { checkFirewallBackends, checkRootless } from '../../../hosts/preflight/c
 import type { ValidationWithEffect } from '../../../operations/action.ts';
 import type { Guard, Operation, Warning } from '../../../operations/operation.ts';
 import { predictUnchanged } from '../../../operations/unchanged.ts';
+import { tryOverride } from '../../../operations/validation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { pickFindingDetails } from '../../../platform/finding.ts';
 import { formatNextStep, nextStep } from '../../../platform/next-step.ts';
@@ -84,11 +85,11 @@ const checkCanJoin = (deps: MembershipDeps, host: Host): void => {
 const checkManagerAddress = (
   moved: MovedManager | null,
   { isManagerPortOpen }: JoinPortsResult,
-  { overrides }: Operation,
+  operation: Operation,
 ): Warning[] => {
   if (!moved?.isEvident || isManagerPortOpen) return [];
   const warning = warnAboutMovedManager(moved);
-  if (overrides.includes('PORT_BLOCKED')) return [warning];
+  if (tryOverride(operation, 'PORT_BLOCKED')) return [warning];
   const nextSteps = [moved.restoreStep, moved.rebuildStep];
   if (isManagerPortOpen === null)
     nextSteps.push(nextStep('If the old address is forwarded to it, override the check port-blocked'));

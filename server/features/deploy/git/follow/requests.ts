@@ -3,7 +3,7 @@ import { shortenCommitId } from '../../../../../shared/git-wording.ts';
 import type { Run, UpdateStep } from '../../../../operations/action.ts';
 import type { Operation } from '../../../../operations/operation.ts';
 import type { Operations } from '../../../../operations/operations.ts';
-import { mergeGuards } from '../../../../operations/validation.ts';
+import { markOverridden, mergeGuards, overridesProtection } from '../../../../operations/validation.ts';
 import { waitFor } from '../../../../operations/wait.ts';
 import {
   Failure,
@@ -100,8 +100,11 @@ const waitForSync = async (deps: Deps, run: Run, stack: string, updateStep: Upda
   };
   const source = await waitFor(run, poll, { timeoutMs: Infinity });
   const failure = source && findFailure(source);
-  if (source && failure) {
-    const deployment = await findDeployment(deps, source);
+  const deployment = source && (await findDeployment(deps, source));
+  // The actor of the deployment is the git source, so only this operation says who overrode its check.
+  if (deployment && deployment.startedAt >= run.operation.startedAt && overridesProtection(run.operation))
+    markOverridden(run.operation, deployment.overriddenChecks ?? []);
+  if (failure) {
     const guards = deployment?.guards.filter(({ guard }) => guard === failure.code) ?? [];
     run.operation.guards = mergeGuards([...run.operation.guards, ...guards]);
     throw new Failure(toTargetCode(failure, deployment), failure.message, failure.hint, {

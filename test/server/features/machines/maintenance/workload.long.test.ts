@@ -1,4 +1,5 @@
 // Tests how a maintenance protects services: it waits for them, and pins those with local data.
+
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { readAudit } from '../../../../support/audit-log.ts';
 import { type DrainFixture, localVolume, startDrainFixture } from '../../../../support/drain-fixture.ts';
@@ -74,6 +75,17 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
       },
       { state: 'SKIPPED' },
     ]);
+  });
+
+  it('records the override of a check that fails only after the validation', async () => {
+    await lab.create('app', [1, 2], { placement: workers, update: { Parallelism: 0 } });
+    const override = ['WORKLOAD_INCOMPLETE'];
+    const input = { nodes: [lab.ids[1]], override, reason: 'known', workloadDeadlineSeconds: 12 };
+    const id = await startAndBreak('app', input);
+    expect(await lab.finish(id)).toMatchObject({ state: 'SUCCEEDED', guards: [] });
+    expect(await readAudit(lab.system.graphql, { operation: id, overriddenChecks: override })).toHaveLength(
+      1,
+    );
   });
 
   it('does not take two nodes of one service at the same time while it is incomplete', async () => {

@@ -1,5 +1,7 @@
 // In a cluster that protects its data, a sync waits unless the safety check is overridden for its commit.
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { readAudit } from '../../../../../support/audit-log.ts';
 import {
   type FollowFixture,
   startFollowFixture,
@@ -59,4 +61,9 @@ it('lets every kind of sync wait, deploys the other stacks, and applies an overr
   const followed = await repo.follow({ shop: {} }, { override: ['LOCAL_DATA'], reason: 'a fresh start' });
   expect(followed.warnings).toMatchObject([{ code: 'LOCAL_DATA' }]);
   expect(await fixture.listReleases('shop_db')).toEqual(['three']);
+  const overrides = await readAudit(fixture.system.graphql, { overriddenChecks: ['PROTECTED_DATA'] });
+  expect(overrides.flatMap(({ action, actor }) => (actor.kind === 'API_KEY' ? action : []))).toEqual([
+    'syncRepository',
+    'followStack',
+  ]);
 });
