@@ -21,7 +21,7 @@ import { computeOutcome, type OperationOutcome } from './outcome.ts';
 import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
 import { createOperationSaving } from './save-operation.ts';
 import type { OperationStore } from './store.ts';
-import { markOverridden, permissionLost, validateOperation } from './validation.ts';
+import { permissionLost, validateOperation } from './validation.ts';
 import { waitFor } from './wait.ts';
 
 /** `waitMs` is how long the operation may wait for its locks. `Run` and `ResolvedAction` document the rest. */
@@ -179,8 +179,7 @@ export const createOperationRunner = ({
       if (refusal) return { secret: null, outcome: { state: 'REFUSED', failure: toFailureInfo(refusal) } };
       operation.state = 'RUNNING';
       // The validated plan and targets must be stored before the first command is sent, because a restart
-      // resumes from them. So must the warnings and the overridden checks, because a resumed operation is not
-      // validated again.
+      // resumes from them. So must warnings and overrides, because a resumed operation is not validated again.
       const { plan, targets } = active.lastSaved;
       // A deferred intent is appended by the same write.
       if (action.writesServerData || lacksIntent(active.lastSaved)) await persist(active);
@@ -272,8 +271,6 @@ export const createOperationRunner = ({
         return { secret: null, outcome: toFailureOutcome(operation, error, options.resumed) };
       });
       if (options.resumed) await mergeObservedChanges(operation);
-      // An operation that never started has overridden nothing.
-      if (operation.state === 'QUEUED') operation.overriddenChecks = undefined;
       await close(outcome);
       return secret;
     } finally {
@@ -328,12 +325,6 @@ export const createOperationRunner = ({
     /** Resumes an operation of an earlier process. */
     resume: (action: AnyAction, operation: Operation): void => {
       operation.traits = action.traits;
-      // Skep 0.6.0 and earlier stored only the checks that failed.
-      if (operation.state !== 'QUEUED')
-        markOverridden(
-          operation,
-          operation.overrides.filter((check) => operation.guards.some(({ guard }) => guard === check)),
-        );
       void start(action, operation, {
         recorded: Promise.resolve(),
         waitMs: operation.state === 'QUEUED' ? requeuedWaitMs : startedWaitMs,

@@ -4,6 +4,7 @@ import { failpoint } from '../platform/failpoints.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Operation } from './operation.ts';
 import type { OperationStore } from './store.ts';
+import { markOverridden } from './validation.ts';
 
 /**
  * Days may have passed and another server may have finished the operation,
@@ -36,6 +37,11 @@ export const recoverOperations = async (
 ): Promise<void> => {
   await failpoint('recovery.begun');
   for (const operation of await store.listOpen()) {
+    // Skep 0.6.0 and earlier stored only the checks that failed.
+    const failed = operation.overrides.filter((check) =>
+      operation.guards.some(({ guard }) => guard === check),
+    );
+    if (operation.state !== 'QUEUED') markOverridden(operation, failed);
     if (restored) {
       await markUnresolved(store, operation, clock.now());
       continue;

@@ -100,6 +100,8 @@ export const createOperationSaving = ({
       await active.recorded;
       active.isFinishing = true;
       const unsaved = operation.state === active.lastSaved.state ? null : structuredClone(operation);
+      // An operation that never started has overridden nothing.
+      if (operation.state === 'QUEUED') operation.overriddenChecks = undefined;
       Object.assign(operation, outcome, { endedAt: clock.now() });
       for (;;) {
         if (stopping.aborted) throw new OperationStoppedError();

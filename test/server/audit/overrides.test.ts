@@ -3,6 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
+import { createSignedInAccount } from '../../support/credentials.ts';
+import { cliClient, requestToken } from '../../support/oauth.ts';
 import { verifyOffline } from '../../support/offline-verifier.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { createAdminCli } from '../../support/skep.ts';
@@ -69,19 +71,22 @@ it('claims no override for a request that another check refused', async () => {
 it('records a listed check with the intent, and only an overridden one with the outcome', async () => {
   const nodes = [at(hostnames, 2)];
   const override = ['NO_FAULT_TOLERANCE', 'LOCAL_DATA'];
-  const { id, state } = await perform('demoteNodes', { nodes, override, reason: 'accept' });
+  // The record of a token has its client in the input too.
+  const cookie = await createSignedInAccount(system.server, 'olga', 'ADMIN');
+  const asOlga = createPerform(system.server.url, await requestToken(system.server, cookie, cliClient));
+  const { id, state } = await asOlga('demoteNodes', { nodes, override, reason: 'accept' });
   expect(state).toBe('SUCCEEDED');
   expect(await download('format=ndjson')).toContain('NO_FAULT_TOLERANCE');
   expect(await readRecords({ operation: id })).toEqual([
     {
       phase: 'INTENT',
-      input: { nodes, override },
+      input: { oauthClient: 'skep-cli', nodes, override },
       summary: `sent a request to demote ${nodes[0]} to worker (asked to override NO_FAULT_TOLERANCE, LOCAL_DATA)`,
       overriddenChecks: [],
     },
     {
       phase: 'OUTCOME',
-      input: { overriddenChecks: ['NO_FAULT_TOLERANCE'] },
+      input: { oauthClient: 'skep-cli', overriddenChecks: ['NO_FAULT_TOLERANCE'] },
       summary: `demoted ${nodes[0]} to worker (overrode the safety check NO_FAULT_TOLERANCE)`,
       overriddenChecks: ['NO_FAULT_TOLERANCE'],
     },
@@ -145,7 +150,7 @@ it('finds overrides with the filter, also in a subscription', async () => {
 it('lists overrides in skep audit', async () => {
   const skep = createAdminCli(system);
   expect((await skep('audit --summary --overridden-check no-fault-tolerance')).out).toMatch(
-    /^\S+ {2}first admin demoted .* \(overrode the safety check NO_FAULT_TOLERANCE; role .*\): "accept"\n$/,
+    /^\S+ {2}olga demoted .* \(overrode the safety check NO_FAULT_TOLERANCE; role .*\): "accept"\n$/,
   );
   const lines = (await skep('audit --records --overridden')).out.trim().split('\n');
   expect(lines).toHaveLength(4);
