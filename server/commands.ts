@@ -10,6 +10,7 @@ import { sh } from '../shared/shell-quote.ts';
 import { sendLocalRequest } from './api/local-requests.ts';
 import { BackupError } from './features/admin/backup/backup-error.ts';
 import { createBackup } from './features/admin/backup/create-backup.ts';
+import { formatManifest } from './features/admin/backup/format-manifest.ts';
 import { formatNextSteps, formatRevocations } from './features/admin/backup/format-next-steps.ts';
 import type { BackupReport } from './features/admin/backup/history.ts';
 import type { Manifest } from './features/admin/backup/manifest.ts';
@@ -17,26 +18,18 @@ import { moveToPostgres, moveToSqlite } from './features/admin/backup/move.ts';
 import { recipientListSchema } from './features/admin/backup/recipients.ts';
 import { restoreBackup } from './features/admin/backup/restore.ts';
 import { verifyBackup } from './features/admin/backup/verify.ts';
+import { assertExistingKeyMatches } from './features/admin/startup/check-key.ts';
+import { prepareFreshStart } from './features/admin/startup/fresh-start.ts';
 import { validateAddress } from './platform/database/postgres/addresses.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { verifyAudit, usage as verifyAuditHelp } from './verify-audit.ts';
 import { version } from './version.ts';
+import type { DataOptions } from './wiring/exclusive-database.ts';
 
 const linkResponseSchema = z.object({ link: z.string() });
 
 const printToStderr = (text: string): void => void process.stderr.write(`${text}\n`);
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
-
-const formatManifest = ({ madeAt, skepVersion, head, generation, records, files }: Manifest): string => {
-  const bytes = files.reduce((sum, { size }) => sum + size, 0);
-  return [
-    `  made         ${madeAt} by Skep ${skepVersion}`,
-    `  history      ${head === null ? 'empty' : `up to record ${head.seq}, ${head.hash}`}`,
-    `  generation   ${generation}`,
-    `  rows         ${Object.values(records).reduce((sum, rows) => sum + rows, 0)} in ${Object.keys(records).length} tables`,
-    `  files        ${files.map(({ path }) => path).join(', ')} (${bytes} bytes)`,
-  ].join('\n');
-};
 
 const warnAboutAuditLog = ({ auditFault }: Pick<Manifest, 'auditFault'>): void => {
   if (auditFault !== undefined) printToStderr(`warning: the audit log failed its check: ${auditFault}`);
@@ -153,6 +146,7 @@ const move = async (
   const problem = validateAddress(url);
   if (problem !== null) command.error(`error: ${problem}`);
   const data = resolve(folder);
+  await assertExistingKeyMatches(data, from ?? null);
   const { head, records, auditFault } = await (to === undefined ? moveToSqlite : moveToPostgres)({
     data,
     url,
@@ -245,6 +239,8 @@ export const createProgram = (migrations: string): Command => {
   const identityOption = ['--identity <file>', 'the age private key of an encrypted backup'] as const;
   const dataFolderOption = (flags = '--data <folder>', text = 'the server’s data folder'): Option =>
     new Option(flags, text).env('SKEP_DATA_DIR').default('data');
+  const databaseOption = (): Option =>
+    new Option('--database <address>', 'the server’s PostgreSQL, if it uses one').env('SKEP_DATABASE');
   const serverFolderOption = (): Option =>
     dataFolderOption().default('data', `./data if it exists, otherwise ${systemdDataFolder}`);
 
@@ -271,9 +267,7 @@ export const createProgram = (migrations: string): Command => {
       'save to this file, usually .tar.gz; to this folder, with the time as file name; or with - to standard output, for example to encrypt it',
     )
     .addOption(dataFolderOption())
-    .addOption(
-      new Option('--database <address>', 'the server’s PostgreSQL, if it uses one').env('SKEP_DATABASE'),
-    )
+    .addOption(databaseOption())
     .addOption(
       new Option('--verify <file>', 'check an existing backup instead of creating one').conflicts('to'),
     )
@@ -310,22 +304,43 @@ export const createProgram = (migrations: string): Command => {
     .option('--force', 'move the data although its audit log fails the check')
     .addOption(dataFolderOption())
     .action((options, command: Command) => move(options, command, migrations));
-  addCommand(
-    'rotate-key',
-    'replace the server’s key',
-    'Replaces the server’s key and a self-signed TLS key, encrypts the stored data again, and ends all sessions. Stop all servers first. Afterwards, agents refuse the server until you paste a new install command (skep host add) on their hosts. If it is interrupted, run it again.',
-    ['skep-server rotate-key --data /var/lib/skep'],
-  )
-    .addOption(dataFolderOption())
-    .addOption(
-      new Option('--database <address>', 'the server’s PostgreSQL, if it uses one').env('SKEP_DATABASE'),
-    )
-    .action(async ({ data, database }: { data: string; database?: string }, command: Command) => {
-      const problem = database ? validateAddress(database) : null;
-      if (problem !== null) command.error(`error: ${problem}`);
-      const { rotateKey } = await import('./rotate-key.ts');
-      print(await rotateKey({ data: resolve(data), postgresUrl: database || null, migrations }));
-    });
+  /** Adds the options that locate the data of a stopped server, and prints what `run` returns. */
+  const addDataAction = (command: Command, run: (options: DataOptions) => Promise<string>): Command =>
+    command
+      .addOption(dataFolderOption())
+      .addOption(databaseOption())
+      .action(async ({ data, database }: { data: string; database?: string }) => {
+        const problem = database ? validateAddress(database) : null;
+        if (problem !== null) command.error(`error: ${problem}`);
+        print(await run({ data: resolve(data), postgresUrl: database || null, migrations }));
+      });
+  addDataAction(
+    addCommand(
+      'rotate-key',
+      'replace the server’s key',
+      'Replaces the server’s key and a self-signed TLS key, encrypts the stored data again, and ends all sessions. Stop all servers first. Afterwards, agents refuse the server until you paste a new install command (skep host add) on their hosts. If it is interrupted, run it again.',
+      ['skep-server rotate-key --data /var/lib/skep'],
+    ),
+    async (options) => (await import('./rotate-key.ts')).rotateKey(options),
+  );
+  addDataAction(
+    addCommand(
+      'give-up-key',
+      'continue without the server’s lost key',
+      'Lets a server start again whose key is lost. It continues with the key in server-key.pem, or creates a key if that file is missing or invalid. Afterwards, agents refuse the server until you paste a new install command (skep host add) on their hosts, and stored credentials, versions and second factors are unreadable. Nothing is deleted: if you find the old key, put it back and run this again.',
+      ['skep-server give-up-key --data /var/lib/skep'],
+    ),
+    async (options) => (await import('./give-up-key.ts')).giveUpKey(options),
+  );
+  addDataAction(
+    addCommand(
+      'fresh-start',
+      'give up a lost database, and start a new installation',
+      'Lets a server start again whose database is lost. It moves what is left of the data to before-fresh-start-… in the data folder, so that the next start is a first start. Keys and certificates stay, and nothing is deleted. It refuses a database that has data.',
+      ['skep-server fresh-start --data /var/lib/skep'],
+    ),
+    ({ data, postgresUrl }) => prepareFreshStart(data, postgresUrl, new Date()),
+  );
   addCommand(
     'sign-in-link',
     'print a link that signs you in to the console',

@@ -6,66 +6,29 @@ import { createClock } from '../shared/clock.ts';
 import { sh } from '../shared/shell-quote.ts';
 import { generateReplacement, readSelfSigned } from './api/certificate.ts';
 import { toBackupError } from './features/admin/backup/backup-error.ts';
-import { databaseFileName, serverKeyFileName } from './features/admin/backup/data-folder.ts';
-import { withPostgresSnapshot } from './features/admin/backup/from-postgres.ts';
+import { assertHasData } from './features/admin/backup/check-database.ts';
+import { serverKeyFileName } from './features/admin/backup/data-folder.ts';
+import { readStoredState } from './features/admin/backup/stored-state.ts';
 import { finishKeyRotation, stageKeyFiles } from './features/admin/key-rotation/key-files.ts';
 import {
   isKeyOfDatabase,
   type RotationCounts,
   rotateDatabase,
 } from './features/admin/key-rotation/rotate-database.ts';
+import { assertKeyMatches } from './features/admin/startup/check-key.ts';
 import { generateServerKey, parseServerKey } from './hosts/agents/server-identity.ts';
 import type { Database } from './platform/database/database.ts';
-import { DatabaseError } from './platform/database/database-error.ts';
 import { failpoint } from './platform/failpoints.ts';
-import { createLog } from './platform/log.ts';
-import { openDatabase } from './wiring/database.ts';
-
-type RotateKeyOptions = { data: string; postgresUrl: string | null; migrations: string };
-
-/** The longest delay of a timer. */
-const writeTimeoutMs = 2 ** 31 - 1;
+import { type DataOptions, openExclusively } from './wiring/exclusive-database.ts';
 
 /** Opening a database creates it, so a wrong folder or address is refused first. */
-const assertDataExists = async ({ data, postgresUrl }: RotateKeyOptions): Promise<void> => {
+const assertDataExists = async ({ data, postgresUrl }: DataOptions): Promise<void> => {
   if (!existsSync(join(data, serverKeyFileName)))
     throw new Error(
       `cannot read ${serverKeyFileName} in ${data}; run this as root or as the server’s user, and set its data folder with --data`,
     );
-  if (postgresUrl === null) {
-    if (existsSync(join(data, databaseFileName))) return;
-    throw new Error(
-      `there is no ${databaseFileName} in ${data}; if the server uses PostgreSQL, set SKEP_DATABASE or --database`,
-    );
-  }
-  const { rows } = await withPostgresSnapshot(postgresUrl, ({ query }) =>
-    query(`SELECT to_regclass('"Setting"') AS "table"`),
-  );
-  if (rows[0].table === null)
-    throw new Error('this PostgreSQL database has no data of Skep; check its address');
+  assertHasData(data, await readStoredState(data, postgresUrl));
 };
-
-const openExclusively = ({ data, postgresUrl, migrations }: RotateKeyOptions): Promise<Database> =>
-  openDatabase({
-    folder: data,
-    postgresUrl,
-    migrations,
-    writeTimeoutMs,
-    onWaiting: ({ reason }) => {
-      throw new DatabaseError(
-        'DATABASE_UNUSABLE',
-        reason ?? 'a server uses this PostgreSQL database; stop all its servers first',
-      );
-    },
-    onLeaseLost: () => {
-      process.stderr.write('skep-server rotate-key: the connection to PostgreSQL was lost; run this again\n');
-      process.exit(2);
-    },
-    log: createLog({ level: 'error', destination: process.stderr }),
-  }).catch((error: unknown) => {
-    const isInUse = error instanceof DatabaseError && error.code === 'DATABASE_IN_USE';
-    throw isInUse ? new Error(`a server is running on ${data}; stop it first`) : error;
-  });
 
 const rotate = async (db: Database, data: string): Promise<RotationCounts> => {
   const keyFile = join(data, serverKeyFileName);
@@ -86,7 +49,7 @@ const rotate = async (db: Database, data: string): Promise<RotationCounts> => {
 };
 
 const formatReport = (
-  { data, postgresUrl }: RotateKeyOptions,
+  { data, postgresUrl }: DataOptions,
   counts: RotationCounts | null,
   oldKeyFile: string,
 ): string => {
@@ -124,10 +87,12 @@ const formatReport = (
  * After an error or a kill, either nothing was changed, or the next run or server start finishes the rotation.
  * @returns the text for the operator.
  */
-export const rotateKey = async (options: RotateKeyOptions): Promise<string> => {
+export const rotateKey = async (options: DataOptions): Promise<string> => {
   const { data } = options;
   await assertDataExists(options);
-  const db = await openExclusively(options);
+  const db = await openExclusively('skep-server rotate-key', options, (state) =>
+    assertKeyMatches(data, state),
+  );
   try {
     const interrupted = await finishKeyRotation(db, data);
     if (interrupted !== null) return formatReport(options, null, interrupted);

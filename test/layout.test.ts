@@ -7,7 +7,7 @@ import { type Import, readSources } from './source-imports.ts';
 
 /** Both the groups and the features of each are in the order of their imports. */
 const featureGroups = {
-  admin: ['backup', 'key-rotation'],
+  admin: ['backup', 'key-rotation', 'startup'],
   inspect: ['usage', 'logs', 'shell'],
   deploy: ['stacks', 'versions', 'git', 'undo'],
   storage: ['volumes', 'move', 'automatic-pins'],

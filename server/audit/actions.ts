@@ -42,7 +42,7 @@ export const recordedActions: Readonly<Record<string, string>> = {
   auditSealed: 'Old audit records were moved to a file.',
   auditContradicted: 'An agent holds a signed head that contradicts the audit log.',
   generationBegan: 'The audit log continues in a new generation of the database.',
-  serverKeyRotated: 'The server’s key was replaced with `skep-server rotate-key`.',
+  serverKeyRotated: 'The server’s key was replaced with `skep-server rotate-key` or `give-up-key`.',
   restored: 'The database was restored from a backup.',
   otherServer: 'An agent knows a newer audit log than this server.',
   commandsOfLostTime: 'An agent reported commands that a restored database does not have.',

@@ -3,6 +3,11 @@ import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createFolder } from '../../shared/create-folder.ts';
 import { isHalfRestored, isMovedToPostgres } from '../features/admin/backup/data-folder.ts';
+import {
+  readPostgresState,
+  readSqliteState,
+  type StoredState,
+} from '../features/admin/backup/stored-state.ts';
 import { applyMigrations } from '../platform/database/apply-migrations.ts';
 import { createDatabase, createDatabaseFromStore, type Database } from '../platform/database/database.ts';
 import type { DatabaseError } from '../platform/database/database-error.ts';
@@ -12,6 +17,7 @@ import type { Log } from '../platform/log.ts';
 
 /**
  * @param postgresUrl null for SQLite in the data folder.
+ * @param validate called before anything is written. It throws to refuse the database.
  * @param onWaiting called while another server holds the lease on PostgreSQL.
  * @throws Error if the folder cannot be created, or a restore into it was interrupted.
  */
@@ -19,6 +25,7 @@ export const openDatabase = async ({
   folder,
   postgresUrl,
   migrations,
+  validate,
   onWaiting,
   onLeaseLost,
   log,
@@ -27,6 +34,7 @@ export const openDatabase = async ({
   folder: string;
   postgresUrl: string | null;
   migrations: string;
+  validate: (state: StoredState) => void;
   onWaiting: (state: StandbyState) => void;
   onLeaseLost: (error: DatabaseError) => void;
   log: Log;
@@ -54,6 +62,7 @@ export const openDatabase = async ({
       await openPostgres({
         url: postgresUrl,
         migrations,
+        validate: async ({ query }) => validate(await readPostgresState(query)),
         onWaiting,
         onLost: onLeaseLost,
         warn: (text) => log.warn({}, text),
@@ -66,6 +75,7 @@ export const openDatabase = async ({
       `the data of ${folder} was moved to PostgreSQL: set SKEP_DATABASE, or move it back with skep-server move --from`,
     );
   assertLocalDisk(folder);
+  validate(readSqliteState(folder));
   await applyMigrations({
     file,
     folder: migrations,

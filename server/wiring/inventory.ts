@@ -11,14 +11,10 @@ import type { CoreDeps } from './audit.ts';
 export type Inventory = Awaited<ReturnType<typeof wireInventory>>;
 
 export const wireInventory = async (deps: CoreDeps) => {
-  const { db, events, identity, keyFile, clock, log } = deps;
+  const { db, events, clock, log } = deps;
   await backfillMemberships(db, clock.now());
   const recordUpdate = withLeaveTime(createLeaveRecorder(clock));
   const hosts = await createHosts({ db, events, recordUpdate, clock, log });
-  if (identity.isNew && hosts.list().length > 0)
-    log.error(
-      `${keyFile} was missing, so the server made a new key, and enrolled agents refuse it. Stop the server, put the old file back from a backup, and start it again. Without a backup, enrol all agents again`,
-    );
   const witnesses = await createWitnesses({ ...deps, hosts });
   return { hosts, witnesses, dataPathFaults: await openDataPathFaults({ db, hosts }) };
 };

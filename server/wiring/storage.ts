@@ -1,4 +1,5 @@
 // Opens what the server stores: the database, the event log, the server's key and its TLS certificate.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { computePin } from '../../shared/certificate-pin.ts';
 import type { Clock } from '../../shared/clock.ts';
@@ -6,15 +7,19 @@ import { getCertificateNames, openCertificate } from '../api/certificate.ts';
 import { getPublicNames } from '../api/public-urls.ts';
 import { createStandby } from '../api/standby.ts';
 import type { Config } from '../config/config.ts';
+import { assertDataNotLost } from '../features/admin/backup/check-database.ts';
 import { readHashKeys } from '../features/admin/key-rotation/hash-keys.ts';
 import {
+  createKeyFile,
   finishKeyRotation,
   hasStagedKey,
   readRetiredKeys,
 } from '../features/admin/key-rotation/key-files.ts';
+import { isKeyOfDatabase } from '../features/admin/key-rotation/rotate-database.ts';
+import { assertKeyMatches } from '../features/admin/startup/check-key.ts';
 import { openServerIdentity, validateKeyFile } from '../hosts/agents/server-identity.ts';
-import { openGeneration } from '../platform/database/generation.ts';
-import { getOrCreateId, readActivePublicKey } from '../platform/database/metadata.ts';
+import { markFolderAsUsed, openGeneration } from '../platform/database/generation.ts';
+import { getOrCreateId, recordServerKey } from '../platform/database/metadata.ts';
 import { createEvents } from '../platform/events/events.ts';
 import type { Log } from '../platform/log.ts';
 import { openDatabase } from './database.ts';
@@ -47,9 +52,21 @@ export const openStorage = async ({
     folder: config.dataDir,
     postgresUrl: config.database,
     migrations,
+    validate: (state) => {
+      assertDataNotLost(config.dataDir, state);
+      assertKeyMatches(config.dataDir, state);
+      if (!state.hasData && existsSync(keyFile))
+        log.warn(
+          {},
+          `starting a new installation with the existing ${keyFile}. If this server had data, stop it and restore a backup`,
+        );
+    },
     onWaiting: (state) => {
       isTakeover = true;
-      standby.update({ ...state, problem: state.problem ?? validateKeyFile(keyFile, state.publicKey) });
+      const problem = state.problem ?? validateKeyFile(keyFile, state.publicKey);
+      if (problem === null && state.generation !== undefined)
+        markFolderAsUsed(config.dataDir, state.generation);
+      standby.update({ ...state, problem });
     },
     onLeaseLost,
     log,
@@ -79,14 +96,19 @@ export const openStorage = async ({
     onAdvance: dataGeneration.recordEventSeq,
     maxRetained: config.eventsKept,
   });
-  const problem = isShared ? validateKeyFile(keyFile, await readActivePublicKey(db)) : null;
-  if (problem !== null) throw new Error(problem);
+  if (isShared) markFolderAsUsed(config.dataDir, generation);
+  if (!existsSync(keyFile)) createKeyFile(config.dataDir);
   const identity = openServerIdentity({
     id: await getOrCreateId(db, 'id'),
     file: keyFile,
     retiredKeys: await readRetiredKeys(db),
   });
   const { publicKey, retiredKeys } = identity;
+  if ((await recordServerKey(db, publicKey)) && !(await isKeyOfDatabase(db, identity)))
+    log.warn(
+      {},
+      `another key than ${keyFile} signed the audit log last. To return to that key, stop the server, put the file back, and run skep-server give-up-key`,
+    );
   return {
     db,
     events,
@@ -94,7 +116,6 @@ export const openStorage = async ({
     generation,
     identity,
     hashKeys: await readHashKeys(db, identity),
-    keyFile,
     /** Identifies this installation in exported and sealed audit logs. */
     installation: { server: identity.id, generation, publicKey, retiredKeys },
     /** Whether other servers can use the same database and take over. */

@@ -1,7 +1,8 @@
 // The server's key pair: agents pin it when they enrol.
 import { createHash, createPrivateKey, generateKeyPairSync, hkdfSync, sign } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { lstatSync, readFileSync, statSync } from 'node:fs';
 
+import { getErrorMessage } from '../../../shared/error-message.ts';
 import { exportPublicKey } from '../../../shared/signature.ts';
 import { type RetiredKey, selectRetiredKeys } from '../../audit/signing-keys.ts';
 
@@ -17,18 +18,6 @@ export type KeyPurpose =
   | 'unlock keys'
   | 'second factors'
   | 'hash keys';
-
-/**
- * Returns why agents would reject a server with this key file, or null.
- * @param activeKey the public key of the active server.
- */
-export const validateKeyFile = (file: string, activeKey: string | null): string | null => {
-  if (activeKey === null) return null;
-  if (!existsSync(file)) return `${file} is missing: copy it from the active server`;
-  return exportPublicKey(createPrivateKey(readFileSync(file))) === activeKey
-    ? null
-    : `${file} is not the key of the active server: copy it from there`;
-};
 
 /** Returns a new private key in PEM. */
 export const generateServerKey = (): string =>
@@ -55,10 +44,51 @@ export const parseServerKey = (pem: string | Buffer) => {
   };
 };
 
+type KeyFile =
+  | { kind: 'valid'; key: ServerKey }
+  | { kind: 'missing' | 'invalid' | 'unreadable'; message: string };
+
+/** A link without a target, such as a secret that is not mounted, is unreadable and not missing. */
+export const readKeyFile = (file: string): KeyFile => {
+  let pem: Buffer;
+  try {
+    if (!lstatSync(file, { throwIfNoEntry: false }))
+      return { kind: 'missing', message: `${file} is missing` };
+    if (!statSync(file).isFile()) return { kind: 'unreadable', message: `${file} is not a file` };
+    pem = readFileSync(file);
+  } catch (error) {
+    return { kind: 'unreadable', message: `cannot read ${file}: ${getErrorMessage(error)}` };
+  }
+  try {
+    return { kind: 'valid', key: parseServerKey(pem) };
+  } catch {
+    return { kind: 'invalid', message: `${file} is ${pem.length === 0 ? 'empty' : 'not a private key'}` };
+  }
+};
+
+/** @throws Error that names the file. */
+export const loadServerKey = (file: string): ServerKey => {
+  const found = readKeyFile(file);
+  if (found.kind !== 'valid') throw new Error(found.message);
+  return found.key;
+};
+
 /**
- * @param file the private key (PEM, mode 0600). It is created if it is missing.
+ * Returns why a standby could not take over with this key file, or null.
+ * @param activeKey the public key of the active server.
+ */
+export const validateKeyFile = (file: string, activeKey: string | null): string | null => {
+  if (activeKey === null) return null;
+  const found = readKeyFile(file);
+  if (found.kind !== 'valid') return `${found.message}: copy it from the active server`;
+  return found.key.publicKey === activeKey
+    ? null
+    : `${file} is not the key of the active server: copy it from there`;
+};
+
+/**
+ * @param file the private key in PEM.
  * @param retiredKeys as the database lists them.
- * @throws Error if the file has a retired key.
  */
 export const openServerIdentity = ({
   id,
@@ -69,16 +99,6 @@ export const openServerIdentity = ({
   file: string;
   retiredKeys: readonly RetiredKey[];
 }) => {
-  const isNew = !existsSync(file);
-  if (isNew) writeFileSync(file, generateServerKey(), { mode: 0o600, flag: 'wx' });
-  const key = parseServerKey(readFileSync(file));
-  if (retiredKeys.some(({ publicKey }) => publicKey === key.publicKey))
-    throw new Error(`${file} was replaced by skep-server rotate-key: put the new key there`);
-  return {
-    ...key,
-    id,
-    /** Whether the key was just created. Agents that were enrolled earlier reject a new key. */
-    isNew,
-    retiredKeys: selectRetiredKeys(key.publicKey, retiredKeys),
-  };
+  const key = loadServerKey(file);
+  return { ...key, id, retiredKeys: selectRetiredKeys(key.publicKey, retiredKeys) };
 };

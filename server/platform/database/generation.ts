@@ -1,6 +1,6 @@
 // Tracks the generation of the database. A database that is older than its last known state must have been
 // restored. That starts a new generation, with its own cursors, heads and open operations.
-import { closeSync, fsyncSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { Clock } from '../../../shared/clock.ts';
@@ -57,6 +57,21 @@ export const writeGenerationFile = (file: string, content: GenerationFile): void
   writeFileSync(file, formatLine(content), { mode: 0o600, flush: true });
 
 /**
+ * Notes in the folder of a server on PostgreSQL that its database has data, so that an emptied database is
+ * recognized. The file is not compared with that database, and a read-only folder stays without it.
+ */
+export const markFolderAsUsed = (folder: string, generation: string): void => {
+  const file = join(folder, 'generation.json');
+  try {
+    // Next to an unused SQLite database, the file would describe that database.
+    if (!existsSync(file) && !existsSync(join(folder, 'skep.db')))
+      writeGenerationFile(file, { generation, seq: 0, doubt: null });
+  } catch {
+    // The server works without the file.
+  }
+};
+
+/**
  * Marks a database that no server has open as restored, so that its next start creates a new generation.
  *
  * @param database the generations and the last event that the database holds.
@@ -77,7 +92,9 @@ export const markAsRestored = ({
   const old = replaced === null ? null : readGenerationFile(replaced);
   const { generation, former, lastEvent } = database;
   const latest = old !== null && !former.includes(old.generation) ? old : { generation, seq: lastEvent };
-  const content = { generation: latest.generation, seq: latest.seq, doubt: why.slice(0, 200) };
+  // The file of a server on PostgreSQL does not follow the events.
+  const seq = latest.generation === generation ? Math.max(latest.seq, lastEvent) : latest.seq;
+  const content = { generation: latest.generation, seq, doubt: why.slice(0, 200) };
   writeGenerationFile(join(folder, 'generation.json'), content);
 };
 

@@ -4,6 +4,9 @@ import { uuidv7 } from '../ids.ts';
 import type { Database } from './database.ts';
 import type { PreparedWrite } from './prepared-sql.ts';
 
+/** The key of the setting that holds the server's public key. */
+export const serverKeySetting = 'serverKey';
+
 export const readSetting = async (db: Database, key: string): Promise<string | null> =>
   (await db.read.setting.findUnique({ where: { key } }))?.value ?? null;
 
@@ -34,5 +37,12 @@ export const storeActiveServer = (
     for (const [key, value] of Object.entries(facts)) writeSetting(tx.$sql, key, value);
   });
 
-/** Returns the public key of the server that was active last, or null if there was none. */
-export const readActivePublicKey = (db: Database): Promise<string | null> => readSetting(db, 'publicKey');
+/**
+ * Records the public key with which the server runs, so that a later start with another key is refused.
+ * @returns whether it was not recorded before.
+ */
+export const recordServerKey = async (db: Database, publicKey: string): Promise<boolean> => {
+  if ((await readSetting(db, serverKeySetting)) === publicKey) return false;
+  await db.write(async (tx) => writeSetting(tx.$sql, serverKeySetting, publicKey));
+  return true;
+};

@@ -1,5 +1,7 @@
 // Opens SQLite files. The driver has the API of node:sqlite, which can replace it when Node 20 is no longer supported.
+import { statSync } from 'node:fs';
 import { DatabaseSync, type StatementSyncInstance } from '@photostructure/sqlite';
+import { DatabaseError } from './database-error.ts';
 
 /** What a statement takes and returns. Integers are numbers. */
 export type SqliteValue = string | number | null;
@@ -75,8 +77,20 @@ const wrapStatement = <Row>(
   asArrays: () => wrapStatement<SqliteValue[]>(statement, toValues),
 });
 
-/** @throws a SQLite error, whose code {@link getSqliteCode} returns. */
+const getSize = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+
+/** SQLite deletes the write-ahead log of an empty database, even on a read-only connection. */
+const assertLogIsKept = (file: string): void => {
+  if (getSize(file) === 0 && getSize(`${file}-wal`) > 0)
+    throw new DatabaseError(
+      'CORRUPT',
+      `${file} is empty or missing, but ${file}-wal has data. Put the database file back, or restore a backup`,
+    );
+};
+
+/** @throws a SQLite error, whose code {@link getSqliteCode} returns, or {@link DatabaseError} `CORRUPT`. */
 export const openSqlite = (file: string, { readonly = false, timeoutMs = 5_000 }: SqliteOptions = {}) => {
+  if (!file.startsWith('file:')) assertLogIsKept(file);
   const driver = new DatabaseSync(file, { readOnly: readonly, timeout: timeoutMs });
   const prepare = <Row>(sql: string): SqliteStatement<Row> => {
     const statement = driver.prepare(sql);

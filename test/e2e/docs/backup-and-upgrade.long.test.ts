@@ -133,14 +133,16 @@ it('upgrade and rollback', async () => {
 
 it('explains what to do about a lost key or a corrupt database', async () => {
   unpackRelease(newestRelease, data());
+  await runAll('rm /var/lib/skep/server-key.pem');
+  expect(await run('SKEP_DATA_DIR=/var/lib/skep skep-server start')).toMatchObject({
+    code: 2,
+    output: expect.stringContaining('Put the right file back'),
+  });
   await runAll(
-    'rm /var/lib/skep/server-key.pem',
+    'skep-server give-up-key --data /var/lib/skep',
     'systemctl start skep-server',
     'systemctl stop skep-server',
   );
-  expect(readFileSync(join(dir, 'log'), 'utf8')).toContain('put the old file back from a backup');
-  await runAll('systemctl start skep-server', 'systemctl stop skep-server');
-  expect(readFileSync(join(dir, 'log'), 'utf8')).not.toContain('put the old file back');
   const elsewhere = `SKEP_DATABASE=postgres://skep@127.0.0.1:${await reservePort()}/skep`;
   // The server waits for that database forever, so it is stopped once it has logged the notice.
   const { output } = await run(`

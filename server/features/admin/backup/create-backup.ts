@@ -20,6 +20,7 @@ import { openSqlite } from '../../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../../platform/failpoints.ts';
 import { decryptFile, packBackup, verifyArchive } from './archive.ts';
 import { cannotProceed, toBackupError } from './backup-error.ts';
+import { assertHasData } from './check-database.ts';
 import { copyKeyFile } from './copy-key-file.ts';
 import {
   databaseFileName,
@@ -34,6 +35,7 @@ import { formatBackupName } from './file-names.ts';
 import { withPostgresSnapshot, writeSqliteFolder } from './from-postgres.ts';
 import { formatVersion, type Manifest } from './manifest.ts';
 import { withScratchFolder } from './scratch.ts';
+import { readPostgresState, readSqliteState } from './stored-state.ts';
 import { verifyDataFolder } from './verify-data-folder.ts';
 
 export type BackupResult = {
@@ -127,6 +129,8 @@ export const createBackup = async ({
       );
     throw toBackupError(error, data);
   }
+  if (postgres === null && statSync(join(data, databaseFileName)).size === 0)
+    assertHasData(data, readSqliteState(data));
   const encryption = recipients.length > 0 ? await createEncryption(recipients) : null;
   const file =
     typeof to === 'string' ? resolveOutputFile(to, formatBackupName(now, encryption !== null)) : null;
@@ -146,7 +150,10 @@ export const createBackup = async ({
       else {
         const exportDir = join(scratch, 'rows');
         mkdirSync(exportDir, { mode: 0o700 });
-        await withPostgresSnapshot(postgres, (session) => writeSqliteFolder(session, exportDir, migrations));
+        await withPostgresSnapshot(postgres, async (session) => {
+          assertHasData(data, await readPostgresState(session.query));
+          await writeSqliteFolder(session, exportDir, migrations);
+        });
         stageDatabase(exportDir, folder);
       }
       await failpoint('backup.staged');

@@ -6,6 +6,7 @@ export const databaseFileName = 'skep.db';
 /** The SQLite database as it was when the data was moved to PostgreSQL. */
 export const movedDatabaseFileName = 'skep.db.before-move';
 export const serverKeyFileName = 'server-key.pem';
+export const generationFileName = 'generation.json';
 export const sealedFolderName = 'sealed';
 export const gitCacheFolderName = 'git-cache';
 export const revokedLinesFileName = 'revoked-lines';
@@ -25,19 +26,19 @@ export const isBackupPath = (path: string): boolean =>
 /**
  * Files that are deliberately not backed up: the live database files, which the copy replaces;
  * `generation.json`, which the server uses to detect an older database; the lists of revocations and confirmed install
- * commands, which must outlast a restore; copies from before a migration, a restore or a rotation; the cache of git repositories; and the socket.
+ * commands, which must outlast a restore; copies from before a migration, a restore, a fresh start or a rotation; the cache of git repositories; and the socket.
  */
 const isExcluded = (name: string): boolean =>
   /^skep\.db(-wal|-shm|\.lock.*|\.before-.*)?$/.test(name) ||
   name.startsWith(`${serverKeyFileName}.before-`) ||
-  name === 'generation.json' ||
+  name === generationFileName ||
   name === revokedLinesFileName ||
   name === confirmedEnrolmentsFileName ||
   name === pendingRevocationsFileName ||
   name === 'lost+found' ||
   name === gitCacheFolderName ||
   /\.(new|part|sock)$/.test(name) ||
-  /^(before-restore|restore)[-.]/.test(name);
+  /^(before-restore|before-fresh-start|restore)[-.]/.test(name);
 
 /** @returns the entries of a data folder that no rule covers. They must be backed up separately. */
 export const listUnexpectedFiles = (folder: string): string[] =>
@@ -53,6 +54,7 @@ export const restoreReadyFolder = 'restore.ready';
 /** All previous content has been moved aside, and the restored files are being moved into the data folder. */
 export const restoreMovingFolder = 'restore.moving';
 export const previousContentPrefix = 'before-restore-';
+export const freshStartPrefix = 'before-fresh-start-';
 
 /**
  * Whether the data was moved to PostgreSQL, in which case a server must not continue without that database.

@@ -10,6 +10,7 @@ import { readGenerationFile, writeGenerationFile } from '../../../platform/datab
 import { lockFile } from '../../../platform/database/lock-file.ts';
 import type { Session } from '../../../platform/database/postgres/connect.ts';
 import { BackupError, cannotProceed } from './backup-error.ts';
+import { assertHasData } from './check-database.ts';
 import { copyKeyFile } from './copy-key-file.ts';
 import {
   databaseFileName,
@@ -22,6 +23,7 @@ import { writeSqliteFolder } from './from-postgres.ts';
 import type { BackupContents } from './manifest.ts';
 import { chownToFolderOwner } from './restore.ts';
 import { withScratchFolder } from './scratch.ts';
+import { readPostgresState, readSqliteState } from './stored-state.ts';
 import { verifyDataFolder } from './verify-data-folder.ts';
 
 export type MoveOptions = {
@@ -77,6 +79,7 @@ export const moveToPostgres = async (options: MoveOptions): Promise<BackupConten
       `there is no ${databaseFileName} in ${data}; set the server’s data folder with --data`,
     );
   if (isHalfRestored(data)) throw cannotProceed(`a restore of ${data} was interrupted; run it again first`);
+  assertHasData(data, readSqliteState(data));
   const { copyFromSqlite } = await import('../../../platform/database/postgres/copy.ts');
   const { migratePostgres } = await import('../../../platform/database/postgres/migrations.ts');
   await applyMigrations({ file, folder: migrations });
@@ -128,6 +131,7 @@ export const moveToSqlite = async (options: MoveOptions): Promise<BackupContents
   await withLease(url, async (session) => {
     const { query } = session;
     await query('BEGIN ISOLATION LEVEL REPEATABLE READ');
+    assertHasData(data, await readPostgresState(query));
     const { rows } = await query(`SELECT "value" FROM "Setting" WHERE "key" = 'doubt'`);
     await withVerifiedCopy(session, options, async (folder, contents) => {
       const sealed = join(data, sealedFolderName);

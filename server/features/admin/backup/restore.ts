@@ -63,7 +63,8 @@ export const chownToFolderOwner = (data: string, path: string): void => {
   if (process.getuid?.() === 0) lchownSync(path, uid, gid);
 };
 
-const formatTimestamp = (time: Date): string => `${time.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`;
+export const formatTimestamp = (time: Date): string =>
+  `${time.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`;
 
 /** @returns the folder that holds the previous content, or null if there was none. */
 const finishRestore = async (data: string): Promise<string | null> => {

@@ -10,7 +10,7 @@ import {
   retiredKeysSetting,
   selectRetiredKeys,
 } from '../../../audit/signing-keys.ts';
-import { parseServerKey } from '../../../hosts/agents/server-identity.ts';
+import { generateServerKey, loadServerKey } from '../../../hosts/agents/server-identity.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { readSetting } from '../../../platform/database/metadata.ts';
 import { failpoint } from '../../../platform/failpoints.ts';
@@ -34,6 +34,9 @@ const writeFile = (data: string, path: string, content: string | Buffer, mode: n
   syncPath(data);
 };
 
+export const createKeyFile = (data: string): void =>
+  writeFile(data, join(data, serverKeyFileName), generateServerKey(), fileModes[serverKeyFileName]);
+
 /** Their signatures are not checked yet. */
 export const readRetiredKeys = async (db: Database): Promise<RetiredKey[]> =>
   parseRetiredKeys(await readSetting(db, retiredKeysSetting));
@@ -48,15 +51,23 @@ export const stageKeyFiles = (data: string, contents: Partial<Record<KeyFileName
   }
 };
 
+/** Returns the key that the staged key has replaced in the database, or null if there is no rotation to finish. */
+export const findUnfinishedRotation = (
+  data: string,
+  retiredKeys: readonly RetiredKey[],
+): RetiredKey | null => {
+  if (!hasStagedKey(data)) return null;
+  const { publicKey } = loadServerKey(getStagedPath(data, serverKeyFileName));
+  return selectRetiredKeys(publicKey, retiredKeys).at(-1) ?? null;
+};
+
 /**
  * Puts the staged files in place if the database was rotated to the staged key. The old key is retained, because it
  * decrypts the copies of the database that upgrades and moves have left in the folder.
  * @returns the path of the old key, or null if there was no rotation to finish.
  */
 export const finishKeyRotation = async (db: Database, data: string): Promise<string | null> => {
-  if (!hasStagedKey(data)) return null;
-  const { publicKey } = parseServerKey(readFileSync(getStagedPath(data, serverKeyFileName)));
-  const retired = selectRetiredKeys(publicKey, await readRetiredKeys(db)).at(-1);
+  const retired = findUnfinishedRotation(data, await readRetiredKeys(db));
   if (!retired) return null;
   const keyFile = join(data, serverKeyFileName);
   const oldKeyFile = `${keyFile}.before-rotation-${retired.seq}`;

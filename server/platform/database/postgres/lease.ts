@@ -44,6 +44,8 @@ export const findStandbySql = `SELECT 1 FROM pg_locks l JOIN pg_stat_activity a 
 export type StandbyState = {
   activeUrl: string | null;
   publicKey: string | null;
+  /** The generation of the database, if it has data. */
+  generation?: string;
   problem: string | null;
   /** Only for the log, because it contains addresses and user names. */
   reason?: string;
@@ -52,12 +54,14 @@ export type StandbyState = {
 /** Reads what the active server stored (`storeActiveServer`). The table may not exist yet. */
 const readActiveServer = async ({ query }: Session): Promise<StandbyState> => {
   const { rows } = await query(
-    `SELECT "key", "value" FROM "Setting" WHERE "key" IN ('activeUrl', 'publicKey')`,
+    `SELECT "key", "value" FROM "Setting" WHERE "key" IN ('activeUrl', 'publicKey', 'generation')`,
   ).catch(() => ({ rows: [] }));
-  const { activeUrl = null, publicKey = null } = Object.fromEntries(
-    rows.map(({ key, value }) => [key, value]),
-  );
-  return { activeUrl, publicKey, problem: null };
+  const {
+    activeUrl = null,
+    publicKey = null,
+    generation,
+  } = Object.fromEntries(rows.map(({ key, value }) => [key, value]));
+  return { activeUrl, publicKey, generation, problem: null };
 };
 
 /** Acquires the lease for the life of the session, unless another session holds it. */

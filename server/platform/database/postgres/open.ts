@@ -14,6 +14,8 @@ type OpenPostgresOptions = {
   migrations: string;
   /** Called after each unsuccessful attempt to acquire the lease. */
   onWaiting: (state: StandbyState) => void;
+  /** Called with the lease, before anything is written. It throws to refuse the database. */
+  validate?: (session: Session) => Promise<void>;
   /** Called once. Another server may be active by then, so this one must exit immediately. */
   onLost: (error: DatabaseError) => void;
   /** Receives warnings about what an operator should correct. */
@@ -30,7 +32,11 @@ export const openPostgres = async (options: OpenPostgresOptions): Promise<Store>
 };
 
 /** @returns the number of this takeover. */
-const prepare = async (session: Session, { migrations, warn }: OpenPostgresOptions): Promise<number> => {
+const prepare = async (
+  session: Session,
+  { migrations, validate, warn }: OpenPostgresOptions,
+): Promise<number> => {
+  await validate?.(session);
   await migratePostgres(session, migrations);
   const { rows } = await session.query(`SELECT "value" FROM "Setting" WHERE "key" = 'movedAway'`);
   if (rows.length > 0)

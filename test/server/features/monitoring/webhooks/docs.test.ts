@@ -17,12 +17,12 @@ import {
   changeMessages,
 } from '../../../../../server/features/monitoring/webhooks/change-kinds.ts';
 import { buildWebhookHeaders } from '../../../../../server/features/monitoring/webhooks/deliver.ts';
-import { postgresLacks } from '../../../../support/database.ts';
 import { needsLinux } from '../../../../support/linux.ts';
 import { createPerform, type Perform } from '../../../../support/perform.ts';
 import { readSnippets, replaceTable } from '../../../../support/snippets.ts';
 import { type System, startSystem } from '../../../../support/system.ts';
 import { until } from '../../../../support/until.ts';
+import { runOnData } from '../../admin/key-rotation/support.ts';
 
 const read = (path: string): string =>
   readFileSync(fileURLToPath(new URL(`../../../../../docs/${path}`, import.meta.url)), 'utf8');
@@ -179,11 +179,12 @@ describe('receivers, on no engines', () => {
     },
   );
 
-  it.skipIf(lacksLoopbackRange || postgresLacks('a server that makes a new key'))(
+  it.skipIf(lacksLoopbackRange)(
     'with another key nothing is sent, until address and secret are set again',
     async () => {
       await system.server.stop();
       rmSync(join(system.dir, 'data', 'server-key.pem'));
+      expect(await runOnData(system.dir, ['give-up-key'])).toMatchObject({ code: 0 });
       await system.server.start();
       const { webhooks } = await system.graphql('{ webhooks { id name url host } }');
       const tls = webhooks.find(({ name }: any) => name === 'tls');
