@@ -7,6 +7,8 @@ import type { App } from './app.ts';
 import { findSettingTypos, readConfig } from './config/config.ts';
 import { findNodeWarnings } from './config/node-support.ts';
 import { type FirstStart, formatFirstStart } from './first-start.ts';
+import { describeDamage } from './platform/database/damage.ts';
+import { DatabaseError } from './platform/database/database-error.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { createLog } from './platform/log.ts';
 import { setStartupFlags } from './platform/v8-flags.ts';
@@ -112,7 +114,11 @@ const start = async (): Promise<void> => {
 setStartupFlags();
 const [name, ...args] = process.argv.slice(2);
 const exitWithError = (error: unknown): void => {
-  process.stderr.write(`skep-server: ${getErrorMessage(error)}\n`);
+  const damage = error instanceof DatabaseError ? null : describeDamage(error);
+  const message = damage
+    ? `${damage.message}. Restore a backup with skep-server restore`
+    : getErrorMessage(error);
+  process.stderr.write(`skep-server: ${message}\n`);
   process.exit(2);
 };
 if (name === undefined || (name === 'start' && args.length === 0)) start().catch(exitWithError);

@@ -3,6 +3,7 @@
 import { GraphQLError } from 'graphql';
 import { toSingleLine } from '../../shared/printable.ts';
 import { redactText } from '../../shared/redact.ts';
+import { describeDamage } from '../platform/database/damage.ts';
 import { Failure, type InputPath, toFailureInfo } from '../platform/failure.ts';
 import type { FindingDetails } from '../platform/finding.ts';
 import type { Log } from '../platform/log.ts';
@@ -144,6 +145,11 @@ const createMask =
         extensions: { ...inputPath, code: 'BAD_USER_INPUT' },
       });
     log.error({ err: error }, 'a request failed unexpectedly');
+    const damage = describeDamage(error);
+    if (damage) {
+      const { message, ...extensions } = damage;
+      return new GraphQLError(message, { ...location, extensions: { ...extensions, retryable: false } });
+    }
     return new GraphQLError('an error in Skep; see the server’s log', {
       ...location,
       extensions: { code: 'INTERNAL', retryable: false },

@@ -250,7 +250,7 @@ export const createOperations = ({
       if (await findByIdempotencyKey(operation).catch(() => null)) throw auditUnavailable('the change twice');
       log.error({ err: error, operation: operation.id }, 'an intent could not be recorded');
       recorded(false);
-      throw auditUnavailable('the change, so it did nothing');
+      throw auditUnavailable('the change, so it did nothing', error);
     });
     recorded(true);
   };

@@ -3,6 +3,7 @@
 
 import { toPrintableLines, toSingleLine } from '../../shared/printable.ts';
 import { redact, redactText } from '../../shared/redact.ts';
+import { describeDamage } from './database/damage.ts';
 import { type FindingDetails, pickFindingDetails } from './finding.ts';
 import { formatNextStep, type NextStep } from './next-step.ts';
 
@@ -175,7 +176,7 @@ export const failureCodes = {
   ENGINE_TIMEOUT: 'The engine did not answer in time.',
   ENGINE_BAD_ANSWER: 'The engine’s answer does not follow the Docker API.',
   ENGINE_ERROR: 'The engine refused. See the message.',
-  DATABASE_UNAVAILABLE: 'The server cannot write to its database. Check the disk, or PostgreSQL.',
+  DATABASE_UNAVAILABLE: 'The database is damaged, or the server cannot write to it. Check its disk.',
   AUDIT_UNAVAILABLE: 'The server could not record the change and did nothing. Check its disk.',
   INTERNAL: 'An error in Skep. Look for the request id in the server’s log.',
 } as const;
@@ -323,11 +324,11 @@ export const invalidInput = (
   });
 
 /** @param subject what could not be recorded, and the consequence: `the export, so it sent nothing`. */
-export const auditUnavailable = (subject: string): Failure =>
+export const auditUnavailable = (subject: string, cause?: unknown): Failure =>
   new Failure(
     'AUDIT_UNAVAILABLE',
     `the server could not record ${subject}`,
-    'check the server’s disk, then try again',
+    describeDamage(cause)?.hint ?? 'check the server’s disk, then try again',
   );
 
 /** @param message explains what was lost because the server stopped or restarted. */
@@ -363,8 +364,8 @@ export const ignoreFailure = (error: unknown): null => {
  * are escaped after the redaction, whose patterns match the original text.
  */
 export const toFailureInfo = (error: unknown): FailureInfo => {
-  if (!(error instanceof Failure))
-    return { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it', retryable: false };
+  const defect = { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it' } as const;
+  if (!(error instanceof Failure)) return { ...(describeDamage(error) ?? defect), retryable: false };
   const { code, message, hint, details } = error;
   const finding = redact(pickFindingDetails(details));
   const escapeText = details.isMultiline ? toPrintableLines : toSingleLine;

@@ -22,6 +22,7 @@ export const checkReadiness = async (
   if (problem) return { isReady: problem.canRead, problem: problem.why };
   const isSqlite = db.term === null;
   const isReady = !isSqlite || (await db.read.setting.count()) > 0;
+  if (db.damage.getCode() !== null) return { isReady, problem: 'the database is damaged; restore a backup' };
   if (isSqlite && (await isDiskFull(dataDir).catch(() => false)))
     return { isReady, problem: 'the disk with the database is full, so changes fail' };
   return {

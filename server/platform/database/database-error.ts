@@ -60,7 +60,7 @@ export class DatabaseError extends Error {
 export const rethrowAsAuditUnavailable =
   (subject: string) =>
   (error: unknown): never => {
-    throw error instanceof DatabaseError ? auditUnavailable(`${subject}: ${error.code}`) : error;
+    throw error instanceof DatabaseError ? auditUnavailable(`${subject}: ${error.code}`, error) : error;
   };
 
 /**

@@ -1,6 +1,7 @@
 // The server's database: direct reads, and one queue of writes that are committed in groups.
 import type { Prisma, PrismaClient } from '../../../prisma/generated/client.ts';
 import type { Log } from '../log.ts';
+import type { DamageMonitor } from './damage.ts';
 import { DatabaseError } from './database-error.ts';
 import { createPreparedSql, type PreparedRead, type PreparedWrite } from './prepared-sql.ts';
 import { openSqliteStore } from './sqlite-store.ts';
@@ -20,6 +21,8 @@ export type Database = {
   readonly term: number | null;
   /** Returns why writes are blocked, such as an unresponsive PostgreSQL, or null if they are not. */
   problem(): StoreProblem | null;
+  /** Whether a read or a write has met damaged data. */
+  readonly damage: Pick<DamageMonitor, 'getCode' | 'onDetected'>;
   /** Counts the transactions that the database has failed. An error that a write throws itself does not count. */
   countFailures(): number;
   /** Whether another server waits to take over. It is absent if the database is not shared. */
@@ -90,7 +93,7 @@ export const createDatabaseFromStore = (
   store: Store,
   { log, writeTimeoutMs = 5_000, maxGroupMs = 5 }: WriteOptions,
 ): Database => {
-  const { transaction, reader } = store;
+  const { transaction, reader, damage } = store;
   const scope = createWriteScope();
   const guard = { isOpen: () => scope.isCurrent() && transaction.isOpen(), failed: transaction.failed };
   const writer = store.writer(guard);
@@ -108,10 +111,11 @@ export const createDatabaseFromStore = (
   return {
     term: store.term,
     problem: store.problem,
+    damage,
     countFailures: queue.countFailures,
     hasStandby: store.hasStandby,
     read: reader.client,
-    sql: createPreparedSql(reader.statements),
+    sql: createPreparedSql(reader.statements, { isOpen: () => true, failed: damage.observe }),
     write: (run, onCommit, afterCommit, isIndependent) => {
       if (closing) return Promise.reject(new DatabaseError('CLOSED', 'The database is closed.'));
       if (scope.isCurrent()) return Promise.reject(nestedWriteError());
@@ -121,7 +125,8 @@ export const createDatabaseFromStore = (
         return value;
       };
       return queue.push({
-        run: () => scope.run((isOpen) => withDeadline(work(isOpen), writeTimeoutMs)),
+        run: () =>
+          scope.run((isOpen) => withDeadline(work(isOpen).catch(damage.observeAndThrow), writeTimeoutMs)),
         onCommit,
         afterCommit,
         isIndependent,

@@ -2,6 +2,7 @@
 import { LRUCache } from 'lru-cache';
 import { PrismaClient } from '../../../prisma/generated/client.ts';
 import { checkTriggers } from './audit-triggers.ts';
+import { createDamageMonitor } from './damage.ts';
 import { lockFile } from './lock-file.ts';
 import type { Sqlite, SqliteStatement, SqliteValue } from './open-sqlite.ts';
 import type { ColumnValue, Statements } from './prepared-sql.ts';
@@ -51,7 +52,10 @@ export const openSqliteStore = async (file: string, lockedTimeoutMs: number): Pr
     cleanups.push(() => writeConnection.close());
     const readConnection = connect(file, { readonly: true });
     cleanups.push(() => readConnection.close());
-    const read = new PrismaClient({ adapter: createReaderAdapter(readConnection, file) });
+    const damage = createDamageMonitor();
+    const read = new PrismaClient({
+      adapter: damage.observeAdapter(createReaderAdapter(readConnection, file)),
+    });
     cleanups.push(() => read.$disconnect());
     await checkTriggers({ read });
     return {
@@ -65,6 +69,7 @@ export const openSqliteStore = async (file: string, lockedTimeoutMs: number): Pr
         return { client, statements: createStatements(writeConnection) };
       },
       reader: { client: read, statements: createStatements(readConnection) },
+      damage,
       problem: () => null,
       close,
     };

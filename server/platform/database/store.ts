@@ -1,5 +1,6 @@
 // The interface that hides the differences between SQLite and PostgreSQL.
 import type { PrismaClient } from '../../../prisma/generated/client.ts';
+import type { DamageMonitor } from './damage.ts';
 import type { DatabaseError } from './database-error.ts';
 import type { Statements } from './prepared-sql.ts';
 import type { QueryGuard } from './write-scope.ts';
@@ -46,6 +47,8 @@ export type Store = {
   writer(guard: QueryGuard): StoreConnection;
   /** A read-only connection that sees committed data. */
   readonly reader: StoreConnection;
+  /** Already observes the Prisma client of `reader`. */
+  readonly damage: DamageMonitor;
   /** Returns why writes are currently blocked, or null if no problem is known. */
   problem(): StoreProblem | null;
   /** Whether another server waits to take over. It is absent if none can. */

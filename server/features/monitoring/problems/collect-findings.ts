@@ -64,7 +64,7 @@ import { detectRejections, linkToNodeFault } from './detect-rejections.ts';
 import { addReplacementFindings, isReplacementUnknown } from './detect-replacements.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
-import { detectServerProblems } from './detect-server.ts';
+import { detectDatabaseDamage, detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
 import { detectSplitVolumes } from './detect-split-volumes.ts';
 import { addCopyFindings } from './detect-stale-data.ts';
@@ -124,7 +124,7 @@ const settleMs = 30_000;
  * @param published the problems of the previous process.
  */
 export const createFindingCollector = (
-  sources: FindingSources & Pick<Platform, 'events' | 'clock' | 'log'>,
+  sources: FindingSources & Pick<Platform, 'db' | 'events' | 'clock' | 'log'>,
   wake: () => void,
   published: readonly Problem[],
 ) => {
@@ -151,6 +151,7 @@ export const createFindingCollector = (
   hosts.onRemove(wake);
   hosts.onRemove(disks.forget);
   rejectedAgents.onChange(wake);
+  sources.db.damage.onDetected(wake);
   sources.networkWatcher.onChange(wake);
   sources.repositories.onChange(wake);
   sources.gitSources.onChange(wake);
@@ -170,6 +171,7 @@ export const createFindingCollector = (
       clusters.getUnrecordedSince(),
     );
     findings.push(
+      ...detectDatabaseDamage(sources.db),
       ...detectServerCertificate(now),
       ...detectBackupProblems(sources.backups, now),
       ...detectExpiringKeys(sources.apiKeys.list(), now),

@@ -2,6 +2,7 @@
 
 import { capitalize } from '../../../../shared/wording.ts';
 import type { RejectedAgent } from '../../../hosts/agents/rejected-agents.ts';
+import type { Database } from '../../../platform/database/database.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { checkServerDiskStep } from '../../../swarm/clusters/health/node-remedies.ts';
 import type { DetectedProblem } from './problem.ts';
@@ -26,6 +27,31 @@ const detectOtherServer = (rejected: readonly RejectedAgent[]): DetectedProblem[
       next: nextStep(capitalize(remedy)),
       graceMs: 0,
     }));
+
+export const detectDatabaseDamage = ({
+  damage,
+  term,
+}: Pick<Database, 'damage' | 'term'>): DetectedProblem[] => {
+  const code = damage.getCode();
+  if (code === null) return [];
+  return [
+    {
+      kind: 'DATABASE_DAMAGED',
+      severity: 'ERROR',
+      clusterId: null,
+      subject: { kind: 'SERVER', id: 'database', name: 'database' },
+      what: 'the server’s database is damaged',
+      since: null,
+      cause: `a query failed with ${code}, so some data cannot be read`,
+      next: nextStep(
+        term === null
+          ? 'Check the server’s disk. Then stop the server, and restore a backup with skep-server restore'
+          : 'Check the disk of PostgreSQL. Then stop all servers, and restore a backup with skep-server restore and skep-server move',
+      ),
+      graceMs: 0,
+    },
+  ];
+};
 
 /**
  * @param auditUnavailableSince when writes to the audit log started to fail, or null if they work.

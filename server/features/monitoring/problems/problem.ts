@@ -98,6 +98,7 @@ export const problemKinds = {
   NO_BACKUP: 'No backups of the server are scheduled, and none was made in the last week.',
   BACKUP_FAILED: 'The scheduled backup of the server fails.',
   BACKUP_OVERDUE: 'The scheduled backup of the server is more than an hour late.',
+  DATABASE_DAMAGED: 'The server has found damaged data in its database.',
   AUDIT_CHECK_FAILED: 'The last backup found that the audit log was changed.',
   DELIVERY_FAILING: 'A notification channel or webhook cannot deliver its messages.',
   STANDBY_MISSING: 'No second server waits to take over.',

@@ -1,6 +1,7 @@
 // The PostgreSQL store: the session that holds the lease writes, and a pool of other sessions reads.
 import { PrismaPg } from '@prisma/adapter-pg';
 import pg from 'pg';
+import { createDamageMonitor } from '../damage.ts';
 import { createWriterAdapter } from '../prisma-adapters.ts';
 import type { Store } from '../store.ts';
 import type { Session } from './connect.ts';
@@ -22,11 +23,13 @@ export const createPostgresStore = async (
   const { query, ...transaction } = createGroupTransaction(send);
   // Prisma's adapter requires a pool. This one never connects, because all writes go through the one session.
   const session = await new PrismaPg(Object.assign(new pg.Pool(), { query }), options).connect();
-  const read = createClient(new PrismaPg(readers, options));
+  const damage = createDamageMonitor();
+  const read = createClient(damage.observeAdapter(new PrismaPg(readers, options)));
   const cleanups = [() => read.$disconnect()];
   return {
     term,
     transaction,
+    damage,
     writer: (guard) => {
       const writer = createClient(createWriterAdapter(session, guard));
       cleanups.push(() => writer.$disconnect());
