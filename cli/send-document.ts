@@ -1,9 +1,17 @@
 // Sends a user's GraphQL document for `skep api`, prints each response, and derives the exit status.
-import { getOperationAST, OperationTypeNode, parse, print, separateOperations } from 'graphql';
+import {
+  getOperationAST,
+  type OperationDefinitionNode,
+  OperationTypeNode,
+  parse,
+  print,
+  separateOperations,
+} from 'graphql';
 import { SkepError } from '../client/errors.ts';
 import { makeResumable } from '../client/make-resumable.ts';
 import { getErrorMessage } from '../shared/error-message.ts';
 import { isOpen } from '../shared/operation-states.ts';
+import { checkVariables } from './check-variables.ts';
 import { CliError, usageError } from './cli-error.ts';
 import { type ExitStatus, exitStatusFromOperation } from './exit-codes.ts';
 import { observeMutation } from './observe-mutation.ts';
@@ -15,7 +23,7 @@ type Request = { query: string; variables: Record<string, unknown> };
 const selectOperation = (
   text: string,
   name: string | undefined,
-): { type: OperationTypeNode; query: string } => {
+): { operation: OperationDefinitionNode; query: string } => {
   let document: ReturnType<typeof parse>;
   try {
     document = parse(text);
@@ -32,7 +40,7 @@ const selectOperation = (
       'Choose one with --operation-name',
     );
   const selected = separateOperations(document)[operation.name?.value ?? ''] ?? document;
-  return { type: operation.operation, query: print(selected) };
+  return { operation, query: print(selected) };
 };
 
 /** JSON escapes the C0 controls. A terminal would also act on those that are escaped here. */
@@ -99,7 +107,9 @@ export const sendDocument = async (
     waits: boolean;
   },
 ): Promise<ExitStatus> => {
-  const { type, query } = selectOperation(options.text, options.operationName);
+  const { operation, query } = selectOperation(options.text, options.operationName);
+  for (const warning of checkVariables(operation, options.variables)) session.err(warning);
+  const type = operation.operation;
   const request = { query, variables: options.variables };
   try {
     if (type === OperationTypeNode.SUBSCRIPTION) return await followSubscription(session, request);

@@ -49,6 +49,43 @@ describe(`skep api, on ${enginesLabel}`, () => {
     expect(await api(line)).toMatchObject({ code: 2, err: expect.stringContaining(message) });
   });
 
+  const drain = (dryRun = '$dryRun: Boolean') =>
+    `mutation Drain($node: NodeRef!, ${dryRun}) { drainNodes(input: { nodes: [$node], dryRun: $dryRun }) { dryRun } }`;
+
+  it('refuses a mutation with a misspelled variable, however that is passed', async () => {
+    const file = join(lab.system.dir, 'variables.json');
+    writeFileSync(file, '{"dry-run":true}');
+    const other = 'mutation Other($dryrun: Boolean) { rotateCA(input: { dryRun: $dryrun }) { id } }';
+    const results = await Promise.all([
+      api(`'${drain()}' --variables '{"node":"${id}","dryrun":true}'`),
+      api(`'${drain()}' -f node=${id} --variables @${file}`),
+      api(`'${drain()}' -f node=${id} --variables -`, '{"$DRY_RUN":true,"dryRun":null}'),
+      api(`'${drain()}' -f node=${id} -f dry=true`),
+      api(`graphql -f 'query=${drain()}' -f node=${id} -F dyrRun=true`),
+      api(`'${drain('$dryRun: Boolean = false')}' -f node=${id} -F DryRun=true`),
+      api(`'${other} ${drain()}' --operation-name Drain -f node=${id} -F dryrun=true`),
+    ]);
+    for (const result of results)
+      expect(result).toEqual({ code: 2, err: expect.stringContaining('Did you mean dryRun?') });
+    const { node } = await lab.system.graphql(`{ node(ref: "${id}") { availability } }`);
+    expect(node.availability).toBe('ACTIVE');
+  });
+
+  it('warns of any other variable that the operation does not declare', async () => {
+    expect(await api(`'${drain()}' -q -f node=${id} -F dryRun=true -f nodes=a -f zone=b`)).toEqual({
+      code: 0,
+      data: { drainNodes: { dryRun: true } },
+      err: expect.stringMatching(
+        /^Warning: .* nodes, .*Did you mean node\?\nWarning: .* zone, .*ignored\.\n$/,
+      ),
+    });
+    expect(await api("'query ($first: Int) { nodes(first: $first) { totalCount } }' -F frist=1")).toEqual({
+      code: 0,
+      data: { nodes: { totalCount: 2 } },
+      err: expect.stringMatching(/^Warning: .*Did you mean first\?\n$/),
+    });
+  });
+
   it('fails with a refusal that the document does not select', async () => {
     expect(
       await api(`'mutation { drainNodes(input: { nodes: ${JSON.stringify(lab.ids)} }) { dryRun } }'`),
