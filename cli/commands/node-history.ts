@@ -5,7 +5,7 @@ import { withoutJoinLabels } from '../../shared/activity/join-labels.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { plural } from '../../shared/wording.ts';
-import { CliError, usageError } from '../cli-error.ts';
+import { CliError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import {
   ClusterStalenessDocument,
@@ -182,6 +182,8 @@ const printHistory = async (session: Session, names: string[], options: HistoryO
       options.value?.some((text) => !settingValues.includes(text.toLowerCase()))
     )
       session.hint(`--value takes ${settingValues.join(', ')} or the value of a label`);
+    if (since !== undefined && until !== undefined && Date.parse(since) > Date.parse(until))
+      session.hint('--since is later than --until. Example: --since 14d --until 7d');
     const clusterIds = [...machines, ...rows].flatMap(({ clusterId }) => clusterId ?? []);
     await warnOfGaps(
       session,
@@ -239,9 +241,6 @@ export const addNodeHistory = (runtime: CliRuntime, node: Command): void => {
           ]),
         ),
     async (session, names, options) => {
-      const { since, until } = options;
-      if (since !== undefined && until !== undefined && Date.parse(since) > Date.parse(until))
-        throw usageError('--since is later than --until.', 'Example: --since 14d --until 7d');
       await printHistory(session, names, options).catch((error: unknown) => {
         if (!isUnknownQueryError(error)) throw error;
         throw new CliError(

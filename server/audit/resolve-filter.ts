@@ -6,7 +6,7 @@ import { suggestName } from '../../shared/similar-names.ts';
 import type { Database } from '../platform/database/database.ts';
 import { Failure, invalidInput } from '../platform/failure.ts';
 import { looksLikeId } from '../platform/ids.ts';
-import { assertTimeRange, type TimeRange } from '../platform/time-range.ts';
+import type { TimeRange } from '../platform/time-range.ts';
 import type { AuditBackfill } from './backfill.ts';
 import { actorKind, findByName, maxMatches, type NamedObject } from './names.ts';
 import { readRecords } from './read-records.ts';
@@ -246,7 +246,6 @@ export const createResolveAuditFilter = ({
   return async ({ machine, ...filter }, scope) => {
     if (machine != null && filter.target != null)
       throw invalidInput('filter.machine', 'the filter has both machine and target', 'use only one of them');
-    assertTimeRange({ since: filter.from, until: filter.to });
     if (filter.action != null) await checkAction(filter.action);
     filter.overriddenChecks?.forEach(assertKnownCheck);
     const outcome = filter.outcome == null ? undefined : parseOutcome(filter.outcome);

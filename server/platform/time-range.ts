@@ -1,17 +1,4 @@
-// Validates the time range of a filter.
-import { Failure } from './failure.ts';
+// The time range of a filter.
 
+/** A range that ends before it starts is empty and no error, because the clock of a poller may be ahead. */
 export type TimeRange = { since?: Date | null | undefined; until?: Date | null | undefined };
-
-/**
- * An empty result would suggest that nothing happened in that time.
- * @throws Failure BAD_USER_INPUT
- */
-export const assertTimeRange = ({ since, until }: TimeRange): void => {
-  if (since && until && since > until)
-    throw new Failure(
-      'BAD_USER_INPUT',
-      `the time range starts at ${since.toISOString()}, after its end at ${until.toISOString()}`,
-      'swap the two times',
-    );
-};

@@ -77,6 +77,11 @@ it('says that nothing was found, and prints only ids with --quiet', async () => 
     err: 'No changes found.\nHint: --value takes active, pause, drain, manager, worker or the value of a label\n',
   });
   expect(await skep('node history --outages')).toEqual({ code: 0, out: '', err: 'No outages found.\n' });
+  expect(await skep('node history --since 1h --until 2h')).toEqual({
+    code: 0,
+    out: '',
+    err: expect.stringMatching(/^No changes found.\nHint: --since is later than --until/),
+  });
   expect(await skep('node history --value drained -q')).toEqual({ code: 0, out: '', err: '' });
   expect((await skep('node history --label zone -q')).out).toMatch(/^\S+\n\S+\n$/);
 });
@@ -85,7 +90,6 @@ it.each([
   ['nosuch', 1, 'nosuch'],
   ['--actor nobody', 1, 'nobody'],
   ['--kind drain', 2, 'use joined, left, removed, role, availability or label'],
-  ['--since 1h --until 2h', 2, '--since is later than --until'],
   ['--outages --actor ci', 2, 'cannot be used with'],
 ])('refuses %s', async (options, code, text) => {
   expect(await skep(`node history ${options}`)).toEqual({

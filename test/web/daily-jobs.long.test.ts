@@ -261,7 +261,7 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     await findRows('was down for').waitFor();
     await findRows('Rolled back').waitFor();
     await page.getByLabel('From').fill('2999-01-01');
-    await page.getByText('after its end at').first().waitFor();
+    await page.getByText('Nothing matches').waitFor();
     await page.getByLabel('Until').fill('');
     await page.getByText('Nothing matches').waitFor();
   });

@@ -60,16 +60,6 @@ describe('a new password', () => {
   });
 });
 
-it.each(['auditLog', 'nodeHistory', 'outages', 'observationGaps'])(
-  '%s refuses a time range that ends before it starts',
-  async (field) => {
-    const filter = '{ since: "2027-01-02T00:00:00Z", until: "2027-01-01T00:00:00Z" }';
-    await expect(system.graphql(`{ ${field}(filter: ${filter}) { __typename } }`)).rejects.toThrow(
-      'after its end',
-    );
-  },
-);
-
 it('an allowed origin may send the headers that it asks for', async () => {
   const { headers } = await send(system.server, {
     method: 'OPTIONS',

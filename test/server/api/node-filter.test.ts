@@ -4,6 +4,7 @@ import { postGraphQL } from '../../../lab/client.ts';
 import { at } from '../../support/at.ts';
 import { engines } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
+import { createAdminCli } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -119,6 +120,24 @@ it.each(['nodeHistory', 'auditLog'] as const)('%s includes since, and excludes u
   expect([later[0], earlier.at(-1)]).toEqual([all[0], all.at(-1)]);
   expect([...later, ...earlier]).toEqual(all);
 });
+
+// The outage is still open, so it spans both times.
+const reversedRange = { since: '2999-01-02T00:00:00Z', until: '2999-01-01T00:00:00Z' };
+
+it.each([...lists, 'observationGaps'])('%s is empty if since is after until', async (list) => {
+  const filter = `{ since: "${reversedRange.since}", until: "${reversedRange.until}" }`;
+  expect(await system.graphql(`{ list: ${list}(filter: ${filter}) { edges { cursor } } }`)).toEqual({
+    list: { edges: [] },
+  });
+});
+
+it.each(['audit', 'node history', 'node history --outages', 'node logs self --cluster shown'])(
+  'skep %s prints nothing if --since is after --until',
+  async (command) => {
+    const flags = `--since ${reversedRange.since} --until ${reversedRange.until}`;
+    expect(await createAdminCli(system)(`${command} ${flags} -q`)).toEqual({ code: 0, out: '', err: '' });
+  },
+);
 
 it.each([
   { limit: 'cluster', grant: {}, listOthers: () => [hidden] },

@@ -10,7 +10,6 @@ import { nodeFilterField } from '../../../graphql/node-filter.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { findVisibleOperation } from '../../../operations/schema/visible-operations.ts';
-import { assertTimeRange } from '../../../platform/time-range.ts';
 import type { HistoryEntry, HistoryKind } from '../history.ts';
 import type { HistoryFilter, HistoryPosition } from '../history-query.ts';
 import { AvailabilityEnum } from './enums.ts';
@@ -178,7 +177,6 @@ const resolveFilter = async (
     newValues: rest.newValues,
   }))
     assertMaxLength(field, values, maxValues);
-  assertTimeRange(rest);
   const scope = context.principals.getClusterScope(context.requester.actor, 'operation:read', false);
   const { cluster: clusterId } = await context.resolveAuditFilter({ cluster }, scope);
   const clusterIds = clusterId == null ? scope : [clusterId].filter((id) => scope?.includes(id) ?? true);

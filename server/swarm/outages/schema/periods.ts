@@ -1,7 +1,7 @@
 // What the queries for outages and gaps share: their scope, time range and pages.
 import type { Context } from '../../../graphql/context.ts';
 import { type KeysetArgs, type Page, paginateByKeyset } from '../../../graphql/pagination.ts';
-import { assertTimeRange, type TimeRange } from '../../../platform/time-range.ts';
+import type { TimeRange } from '../../../platform/time-range.ts';
 
 type PeriodFilter = TimeRange & { cluster?: string | null | undefined };
 type Period = { id: string; startedAt: Date };
@@ -56,6 +56,8 @@ const toQuery = (
     ...(clusterIds && { clusterId: { in: clusterIds } }),
     ...(until && { startedAt: { lt: until } }),
     AND: [
+      // A period that spans both times would meet the other conditions, although the range is empty.
+      since && until && since > until ? { id: { in: [] } } : {},
       since ? { OR: [{ endedAt: null }, { endedAt: { gte: since } }] } : {},
       toBound(above, 'gt'),
       toBound(below, 'lt'),
@@ -71,9 +73,7 @@ export const paginatePeriods = <T extends Period>(
   filter: PeriodFilter,
   page: KeysetArgs,
   findMany: (query: ReturnType<typeof toQuery>) => Promise<T[]>,
-): Promise<Page<T>> => {
-  assertTimeRange(filter);
-  return paginateByKeyset<T, string>(page, 100, toKey, isKey, (range) =>
+): Promise<Page<T>> =>
+  paginateByKeyset<T, string>(page, 100, toKey, isKey, (range) =>
     findMany(toQuery(listVisibleClusterIds(context, filter.cluster), filter, range)),
   );
-};

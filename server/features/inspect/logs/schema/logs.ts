@@ -4,7 +4,6 @@ import { builder, deprecateId, type FieldArgBuilder } from '../../../../graphql/
 import type { Context } from '../../../../graphql/context.ts';
 import { needsPermission } from '../../../../operations/needs-permission.ts';
 import { Failure, invalidInput } from '../../../../platform/failure.ts';
-import { assertTimeRange } from '../../../../platform/time-range.ts';
 import { findCluster, listClustersInScope } from '../../../../swarm/clusters/find.ts';
 import { findSelectedStack, isSelectable, type LogSelection, type PlacedTask } from '../find-tasks.ts';
 import type { LogEntry, LogQuery } from '../read-logs.ts';
@@ -104,7 +103,6 @@ export const toLogQuery = (
   if (!ref || second) throw new Failure('BAD_USER_INPUT', 'name one service, task, stack or node');
   if ((contains?.length ?? 0) > maxContainsLength)
     throw invalidInput('contains', `contains has more than ${maxContainsLength} characters`);
-  assertTimeRange(args);
   const selection: LogSelection = {
     kind: kind.toUpperCase() as LogSelection['kind'],
     ref: kind === 'node' ? findNodes.one(ref, clusterId, requester).node.id : ref,
