@@ -39,8 +39,5 @@ export const reviewChange = async (
   // NODES_EXCLUDED is a detail for --dry-run, which the change itself does not report.
   const warnings = dryRun.warnings.filter(({ code }) => code !== 'NODES_EXCLUDED');
   printWarnings(session, warnings, printed);
-  const risks = listWarningsToConfirm(dryRun);
-  if (!mayAsk || risks.length === 0) return;
-  printWarnings({ ...session, quiet: false }, risks, printed);
-  await requireConfirmation(session);
+  if (mayAsk && listWarningsToConfirm(dryRun).length > 0) await requireConfirmation(session);
 };

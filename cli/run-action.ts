@@ -252,7 +252,7 @@ export const reportResult = async <Payload>(
   const warnings = listWarningsToPrint(operation);
   if (status === 'succeeded') printWarnings(session, warnings, printedWarnings);
   if (session.format === 'json') session.out(formatJson(payload));
-  else if (status === 'succeeded' && operation.dryRun) session.out(describeDryRun(operation, !session.quiet));
+  else if (status === 'succeeded' && operation.dryRun) session.out(describeDryRun(operation));
   else if (status === 'succeeded') {
     const lines = getLines(operation, payload);
     const summary = session.isPretty.out ? await summarizeSuccess(session, operation, lines) : null;

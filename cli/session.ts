@@ -16,7 +16,7 @@ export type Session = {
   format: OutputFormat;
   /** A Go template that is rendered for each row or object instead of the table. */
   template?: string;
-  /** Prints only ids, names and requested secrets. */
+  /** Prints only ids, names and requested secrets. Warnings still go to standard error. */
   quiet: boolean;
   /** Whether standard error is a terminal, where a progress bar can be drawn. */
   isTerminal: boolean;

@@ -113,7 +113,7 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
       if (requested === undefined && from === undefined) {
         printList(session, versions, versions.some(({ commit }) => commit) ? withCommit : columns);
         const drifted = versions.findLast(({ differingServices }) => differingServices?.length);
-        if (drifted?.differingServices && !session.quiet)
+        if (drifted?.differingServices)
           session.err(formatDriftWarning(name, drifted, drifted.differingServices, drifted === newest));
         if (noun === 'stack')
           await printFailedDeployments(

@@ -218,10 +218,7 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         return 'succeeded';
       }
       const reviewed = new Set<string>();
-      const output = {
-        quiet: session.quiet && force === true,
-        err: (line: string) => session.err(toSingleLine(line)),
-      };
+      const output = { err: (line: string) => session.err(toSingleLine(line)) };
       printWarnings(output, preview.operation.warnings, reviewed);
       const confirmed =
         force || (await confirm('Remove this?', 'Look with --dry-run, then add --force', session.signal));

@@ -97,7 +97,6 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       const hosts = await fetchAllHosts(session);
       printList(session, hosts, columns);
       if (hosts.length === 0) session.hint('Add a host: skep host add');
-      if (session.quiet) return 'succeeded';
       for (const { name, quarantine } of hosts)
         if (quarantine)
           session.err(
@@ -156,28 +155,33 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       const input = { name, hosts, minutes, allow, join: await toJoinInput(session, options) };
       const result = await performAction(session, AddHostsDocument, input, options, { secret: true });
       return reportResult(session, result, (_, { installCommand, enrolment }) =>
-        outputSecret(session, installCommand ?? null, options.output, [
-          `Run this as root on ${hosts === undefined && !options.join ? 'the host' : `each host, at most ${hosts ?? enrolment?.hostsLeft}`}. Valid until ${formatTimeFor(session.isPretty.err, enrolment?.expiresAt)}.`,
-          ...(enrolment?.join
+        outputSecret(
+          session,
+          installCommand ?? null,
+          options.output,
+          [
+            `Run this as root on ${hosts === undefined && !options.join ? 'the host' : `each host, at most ${hosts ?? enrolment?.hostsLeft}`}. Valid until ${formatTimeFor(session.isPretty.err, enrolment?.expiresAt)}.`,
+            ...(enrolment?.join
+              ? [
+                  `Each host joins ${formatJoinSettings(enrolment.join)} as a worker.`,
+                  'Keep this command secret: anyone who has it can add a worker, and read the secrets of its tasks.',
+                ]
+              : []),
+            sh`To revoke the install command: skep enrolment revoke ${enrolment?.id ?? 'ID'}`,
+            ...(allow?.length
+              ? []
+              : [
+                  `New hosts will refuse ${restrictedRefusals}.`,
+                  'To allow only moves, as with skep decommission --move-data, add --allow volumes.',
+                  `To allow all of these, add --allow full. ${fullAccessNotice}`,
+                ]),
+          ],
+          isLocalOnly(installCommand)
             ? [
-                `Each host joins ${formatJoinSettings(enrolment.join)} as a worker.`,
-                'Keep this command secret: anyone who has it can add a worker, and read the secrets of its tasks.',
+                'This address works only on the machine of the server. For other hosts, start the server with SKEP_HOST=0.0.0.0 and SKEP_TLS=self-signed, or set SKEP_AGENT_URL (LOCAL_ONLY)',
               ]
-            : []),
-          sh`To revoke the install command: skep enrolment revoke ${enrolment?.id ?? 'ID'}`,
-          ...(allow?.length
-            ? []
-            : [
-                `New hosts will refuse ${restrictedRefusals}.`,
-                'To allow only moves, as with skep decommission --move-data, add --allow volumes.',
-                `To allow all of these, add --allow full. ${fullAccessNotice}`,
-              ]),
-          ...(isLocalOnly(installCommand)
-            ? [
-                'Warning: This address works only on the machine of the server. For other hosts, start the server with SKEP_HOST=0.0.0.0 and SKEP_TLS=self-signed, or set SKEP_AGENT_URL (LOCAL_ONLY)',
-              ]
-            : []),
-        ]),
+            : [],
+        ),
       );
     },
   );
@@ -265,7 +269,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       const result = await performAction(session, RevokeHostDocument, { id }, options);
       const status = await reportResult(session, result, () => [name]);
       const warning = result.operation.warnings.find(({ code }) => code === 'OPEN_ENROLMENTS');
-      if (warning && !session.quiet) await printRevokeCommand(session, id, warning.message);
+      if (warning) await printRevokeCommand(session, id, warning.message);
       return status;
     },
   );

@@ -19,6 +19,11 @@ const differs = ({ hasChanges, problems }: SourcePlan): boolean => hasChanges ||
 const hasExtraServices = ({ clusterWarnings }: SourcePlan): boolean =>
   clusterWarnings.some(({ code }) => code === 'SERVICES_EXTRA');
 
+const formatWarnings = (plan: SourcePlan): string[] => [
+  ...formatStackWarnings(plan),
+  ...plan.clusterWarnings.map(({ message }) => toSingleLine(`Warning: ${message}`)),
+];
+
 const formatSourcePlan = (plan: SourcePlan): string => {
   const steps = plan.steps.filter(({ action, restarts }) => action !== 'KEEP' || restarts > 0);
   return [
@@ -26,9 +31,8 @@ const formatSourcePlan = (plan: SourcePlan): string => {
     ...(steps.length > 0
       ? [formatStackPlan({ steps: steps.map((step) => ({ ...step, problems: [] })) })]
       : []),
-    ...formatStackWarnings(plan),
+    ...formatWarnings(plan),
     ...[
-      ...plan.clusterWarnings.map(({ message }) => `Warning: ${message}`),
       ...plan.problems.map((problem) => `Error: ${problem}`),
       ...(plan.hint ? formatHint(plan.hint) : []),
     ].map(toSingleLine),
@@ -49,12 +53,13 @@ const formatSummary = (stacks: readonly SourcePlan[]): string => {
   return `${plural(stacks.length, 'stack')}: ${parts.join(', ')}. ${plural(restarts, 'task')} to restart or end.`;
 };
 
+const isListed = (plan: SourcePlan): boolean =>
+  differs(plan) || hasExtraServices(plan) || plan.warnings.length > 0;
+
 const formatRepositoryPlan = ({ commit, stacks }: RepositoryPlan): string =>
   [
     toSingleLine(`Commit ${formatCommit(commit)}`),
-    ...stacks
-      .filter((plan) => differs(plan) || hasExtraServices(plan) || plan.warnings.length > 0)
-      .map(formatSourcePlan),
+    ...stacks.filter(isListed).map(formatSourcePlan),
     formatSummary(stacks),
   ].join('\n\n');
 
@@ -83,8 +88,10 @@ export const addRepoPlan = (runtime: CliRuntime, repo: Command): void => {
           'See which stacks follow git: skep stack ls',
         );
       if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
-      else if (session.quiet) for (const { stack } of plan.stacks.filter(differs)) session.out(stack);
-      else session.out(formatRepositoryPlan(plan));
+      else if (session.quiet) {
+        for (const line of plan.stacks.filter(isListed).flatMap(formatWarnings)) session.err(line);
+        for (const { stack } of plan.stacks.filter(differs)) session.out(stack);
+      } else session.out(formatRepositoryPlan(plan));
       return plan.stacks.some(differs) ? 'differs' : 'succeeded';
     },
   );

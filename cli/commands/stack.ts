@@ -156,7 +156,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         const deadlineWarnings = dryRun?.warnings.filter(({ code }) => code === 'DEADLINE_TOO_SHORT') ?? [];
         if (session.format === 'json') session.out(formatJson(plan));
         else {
-          if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
+          for (const line of formatStackWarnings(plan)) session.err(line);
           printWarnings(
             session,
             refusal ? listWarningsToPrint(refusal) : [...(plan.clusterWarnings ?? []), ...deadlineWarnings],

@@ -11,7 +11,7 @@ import { resolveCluster } from '../resolve-names.ts';
 import { type ActionOptions, performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { type FollowOptions, readStoredValues, resolveSource, toStackOptions } from './follow-input.ts';
-import { type FollowPlan, formatFollowPlan } from './format-follow-plan.ts';
+import { type FollowPlan, formatFollowPlan, formatFollowWarnings } from './format-follow-plan.ts';
 import { reportSyncs } from './sources.ts';
 
 type Options = FollowOptions & ActionOptions;
@@ -98,6 +98,7 @@ export const followStacks = async (
   else if (dryRun && session.format === 'json') session.out(JSON.stringify(plan, null, 2));
   else if (mustAsk || plan.stacks.some((preview) => getFollowAction(preview) === 'refuse'))
     session.err(toPrintable(formatFollowPlan(plan)));
+  else if (session.format !== 'json') for (const line of formatFollowWarnings(plan)) session.err(line);
   validatePlan(plan, stack === undefined, options);
   const hasApprovals = plan.stacks.some((preview) => listNeededApprovals(preview).length > 0);
   const hint = `Add ${hasApprovals && !options.approve ? '--approve ' : ''}--yes`;

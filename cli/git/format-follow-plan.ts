@@ -57,6 +57,10 @@ const formatMessages = (preview: FollowPreview): string[] => {
   ];
 };
 
+/** Returns the warnings of a plan that refuses no stack, for --quiet. */
+export const formatFollowWarnings = ({ stacks }: FollowPlan): string[] =>
+  stacks.flatMap(formatMessages).map(toSingleLine);
+
 export const formatFollowPlan = ({ commit, stacks }: FollowPlan): string => {
   const hints = new Set(stacks.flatMap(({ plan }) => (plan.hint ? formatHint(plan.hint) : [])));
   return [

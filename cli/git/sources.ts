@@ -39,7 +39,7 @@ export const gitSourceColumns: Column<{ gitSource?: GitSource | undefined }>[] =
 
 /** Says for each stack which commit does not run and why, and how it differs from git. */
 export const printSyncIssues = (session: Session, sources: readonly GitSource[]): void => {
-  if (session.quiet || session.format === 'json' || session.template !== undefined) return;
+  if (session.format === 'json' || session.template !== undefined) return;
   for (const { stack, issue } of sources) {
     if (!issue) continue;
     const lines = [

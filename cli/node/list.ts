@@ -81,8 +81,8 @@ export const addNodeList = (runtime: CliRuntime, node: Command): void => {
         ['ENGINE VERSION', (row) => row.engineVersion],
       ];
       if (hasSeveralClusters) columns.push(['CLUSTER', (row) => row.cluster.name]);
-      const isTable = session.template === undefined && session.format !== 'json' && !session.quiet;
-      if (isTable) columns.push(...(await createMachineColumns(session, allNodes)));
+      const isPlain = session.template === undefined && session.format !== 'json';
+      if (isPlain && !session.quiet) columns.push(...(await createMachineColumns(session, allNodes)));
       printList(
         session,
         nodes,
@@ -90,7 +90,7 @@ export const addNodeList = (runtime: CliRuntime, node: Command): void => {
         (row) => row.id,
         (row) => ({ ID: row.id, Self: isSelf(row), TLSStatus: 'Ready', Health: formatHealth(row) }),
       );
-      if (isTable) warnAboutHealth(session, nodes);
+      if (isPlain) warnAboutHealth(session, nodes);
       if (nodes.length === 0 && filter === undefined) session.hint(noClusterHint);
       return 'succeeded';
     },

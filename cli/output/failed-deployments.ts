@@ -39,7 +39,7 @@ const findLateFailure = async (session: Session, stack: Stack): Promise<string |
 
 /** Prints to standard error, so that the columns stay those of docker. */
 export const printFailedDeployments = async (session: Session, stacks: readonly Stack[]): Promise<void> => {
-  if (session.quiet || session.format === 'json' || session.template !== undefined) return;
+  if (session.format === 'json' || session.template !== undefined) return;
   for (const stack of stacks) {
     const lateFailure = await findLateFailure(session, stack);
     for (const text of lateFailure ? [lateFailure] : listFailures(stack))

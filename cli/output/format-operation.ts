@@ -37,8 +37,7 @@ const coversSummary = ({ code, message }: Warning, summary: string): boolean =>
   code === 'SERVICE_STOPS' ||
   (code === 'LOCAL_DATA' && message.toLowerCase().includes(summary.toLowerCase()));
 
-/** @param hasWarnings whether the warnings were printed, which say why a service stays down or misses its data. */
-const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarnings: boolean): string[] => {
+const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment): string[] => {
   if (!impact) return [];
   const lines: string[] = [];
   if (impact.tasksMoving !== null) lines.push(`Tasks to move: ${impact.tasksMoving}`);
@@ -49,7 +48,6 @@ const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarni
   if (impact.standaloneContainers)
     lines.push(`Standalone containers (not moved): ${impact.standaloneContainers}`);
   const services = (impact.services ?? []).map((service) =>
-    hasWarnings &&
     warnings.some(
       (warning) => warning.target === service.serviceId && coversSummary(warning, service.summary),
     )
@@ -69,10 +67,10 @@ const formatTargetLines = ({ targets, action }: OperationFieldsFragment): string
         `${capitalize(kind)}: ${formatTargetName(name, action)}${id === null || id === name ? '' : ` (${id})`}`,
     );
 
-export const describeDryRun = (operation: OperationFieldsFragment, hasWarnings = true): string =>
+export const describeDryRun = (operation: OperationFieldsFragment): string =>
   [
     `Dry run: ${formatAction(operation.action)} would run. Nothing was changed.`,
     ...formatTargetLines(operation).map(toSingleLine),
     ...formatManagerLines(operation),
-    ...formatTaskLines(operation, hasWarnings),
+    ...formatTaskLines(operation),
   ].join('\n');

@@ -137,11 +137,13 @@ export const createProgressReporter = (
     show: (operation) => {
       const { progress, state } = operation;
       const action = formatAction(operation.action);
-      if (session.quiet || hasEnded) return;
+      if (hasEnded) return;
       // Events mask the values in warnings about a stack file, so those wait for the response to the mutation.
       const warnings = listWarningsToPrint(operation).filter(({ code }) => code !== 'STACK_FILE');
       printWarnings({ ...session, err: printAboveBar }, warnings, printedWarnings);
-      if (state !== 'QUEUED') clearTimeout(queuedTimer);
+      if (session.quiet) return;
+      const isExplained = warnings.some(({ code }) => code === 'WAITS_FOR_UPDATE');
+      if (state !== 'QUEUED' || isExplained) clearTimeout(queuedTimer);
       else
         queuedTimer ??= setTimeout(async () => {
           const reason = await explainQueued(session, operation);

@@ -16,6 +16,7 @@ export const checkSecretOutput = (session: Session, path: string | undefined): v
 
 /**
  * @param messages notes for the user, printed to standard error
+ * @param warnings follow the messages, and are also printed with --quiet
  * @returns the lines to print to standard output
  */
 export const outputSecret = (
@@ -23,6 +24,7 @@ export const outputSecret = (
   secret: string | null,
   path: string | undefined,
   messages: readonly string[],
+  warnings: readonly string[] = [],
 ): string[] => {
   if (secret === null)
     throw new CliError(
@@ -32,6 +34,7 @@ export const outputSecret = (
       'Create another one, without --idempotency-key or with a new one, and remove this one',
     );
   if (!session.quiet) for (const line of messages) session.err(toSingleLine(line));
+  for (const warning of warnings) session.err(`Warning: ${warning}`);
   if (path === undefined) return [secret];
   try {
     writeFileSync(path, `${secret}\n`, { mode: 0o600, flag: 'wx' });

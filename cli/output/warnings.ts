@@ -46,20 +46,13 @@ const toBlocks = (warnings: readonly Warning[]): WarningBlock[] => {
 /** Counts the warnings as they are printed. */
 export const countWarnings = (warnings: readonly Warning[]): number => toBlocks(warnings).length;
 
-/** Without these, a user could rely on an unlock key that is outdated, or that no one has. */
-const codesShownWhenQuiet: ReadonlySet<string> = new Set([
-  'UNLOCK_KEY_NOT_CONFIRMED',
-  'UNLOCK_KEY_NOT_STORED',
-]);
-
 export const printWarnings = (
-  { quiet, err }: { quiet: boolean; err(text: string): void },
+  { err }: { err(text: string): void },
   warnings: readonly Warning[],
   printed: PrintedWarnings = new Set(),
 ): void => {
-  const shown = quiet ? warnings.filter(({ code }) => codesShownWhenQuiet.has(code)) : warnings;
   const markPrinted = (key: string): boolean => !printed.has(key) && Boolean(printed.add(key));
-  for (const { warning, codes, lines } of toBlocks(shown)) {
+  for (const { warning, codes, lines } of toBlocks(warnings)) {
     const key = `${warning.code} ${getCause(warning)}`;
     const isNew = markPrinted(key);
     const newLines = lines.filter((line) => markPrinted(`${key}\n${line}`));

@@ -81,7 +81,7 @@ it('prints the cause, a line for each subject, the steps with whom to ask, and t
 it('warns once, and only of the risks that no guard states', () => {
   const lines: string[] = [];
   const printed = new Set<string>();
-  const output = { quiet: false, err: (line: string) => void lines.push(line) };
+  const output = { err: (line: string) => void lines.push(line) };
   printWarnings(output, listWarningsToPrint(refused), printed);
   printWarnings(output, listWarningsToPrint(refused), printed);
   expect(lines).toEqual([
@@ -96,7 +96,7 @@ it('states once what several warnings say about a service, with all their codes'
   const titles = { SERVICE_GAP: 'web would be interrupted', SERVICE_STOPS: 'web stops and stays down' };
   const lines: string[] = [];
   printWarnings(
-    { quiet: false, err: (line) => void lines.push(line) },
+    { err: (line) => void lines.push(line) },
     Object.entries(titles).map(([code, title]) => ({ code, title, message: 'a sentence', subjects })),
   );
   expect(lines).toEqual(['Warning: web stops and stays down: no node fits (SERVICE_STOPS, SERVICE_GAP)']);
@@ -105,7 +105,6 @@ it('states once what several warnings say about a service, with all their codes'
 it('prints the cause of a refusal and its steps before other warnings', async () => {
   const lines: string[] = [];
   const session = {
-    quiet: false,
     isPretty: { out: false, err: false },
     err: (text: string) => void lines.push(...text.split('\n')),
   };

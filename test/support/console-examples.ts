@@ -9,6 +9,8 @@ import { findSection, readSnippets } from './snippets.ts';
 
 /** Without a terminal, `skep` prints a line for each step of its progress bar. Their number depends on timing. */
 const progressLine = /^skep [a-z -]+: .*\b(?:QUEUED|RUNNING|waits)\b.*\n/gm;
+/** The server of a test listens on loopback, unlike the one that the manual describes. */
+const localOnlyWarning = /^Warning: .* \(LOCAL_ONLY\)\n/gm;
 
 export type ConsoleOptions = {
   /** Runs only the commands below this heading, such as `## Leave`. Pass a literal: snippets.test.ts searches for it. */
@@ -44,7 +46,7 @@ export const checkConsoleExamples = async (
         await hook();
       }
       const { code, output: printed } = await shell.paste(command);
-      const output = printed.replaceAll(progressLine, '');
+      const output = printed.replaceAll(progressLine, '').replaceAll(localOnlyWarning, '');
       expect.soft(code, `${page}: ${command}\n${output}`).toBe(exitCode);
       const shown = matchesOutput(expected, output, varying) ? expected : output.trimEnd();
       result.push(`$ ${command}`, ...(shown === '' ? [] : [shown.replaceAll(/[ \t]+$/gm, '')]));
