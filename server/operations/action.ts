@@ -262,6 +262,12 @@ export type Action<Input, Plan, Secret = void, Transient extends object = object
    * @throws Failure to refuse the operation.
    */
   reserve?(plan: Plan, operation: Operation, signal?: AbortSignal): Promise<(() => void) | null>;
+  /**
+   * Returns a warning while a state that ends by itself, such as an update by Docker, would make validation refuse the
+   * operation. The operation then stays queued without its locks, for as long as it may wait for them. It is validated
+   * afterwards in any case.
+   */
+  findWaitReason?(plan: Plan, operation: Operation): Promise<Warning | null>;
   /** Returns how long the operation may wait for its locks. By default, that is as long as its request waits. */
   getQueueTimeoutMs?(plan: Plan): number | undefined;
   /**

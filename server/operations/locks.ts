@@ -17,11 +17,18 @@ type Lock = { owner: string; waiting: Waiter[] };
 export type Locks = {
   /**
    * Acquires all locks, in a fixed order to prevent deadlocks.
+   * @param startMs the monotonic time from which `waitMs` counts. The default is now.
    * @returns a function that releases them.
    * @throws Failure BUSY after `waitMs`, naming the blocking operation, or the signal's reason if it is
    * aborted.
    */
-  acquire(names: readonly string[], owner: string, waitMs: number, signal: AbortSignal): Promise<() => void>;
+  acquire(
+    names: readonly string[],
+    owner: string,
+    waitMs: number,
+    signal: AbortSignal,
+    startMs?: number,
+  ): Promise<() => void>;
   /** Releases those of the named locks that the owner holds, and ignores the others. */
   release(names: readonly string[], owner: string): void;
   /** Returns the owners of those of the named locks that are held. */
@@ -110,11 +117,11 @@ export const createLocks = (
   return {
     release: releaseOwned,
     listOwners: (names) => sortLockNames(names).flatMap((name) => locks.get(name)?.owner ?? []),
-    acquire: async (names, owner, waitMs, signal) => {
+    acquire: async (names, owner, waitMs, signal, startMs = clock.monotonicMs()) => {
       const held: string[] = [];
       const releaseAll = (): void => releaseOwned(held.splice(0), owner);
       // The lock's owner does real work, so the whole wait is real time, also on a fast test clock.
-      const deadline = clock.monotonicMs() + clock.workTimeoutMs(waitMs, waitMs);
+      const deadline = startMs + clock.workTimeoutMs(waitMs, waitMs);
       try {
         for (const name of sortLockNames(names)) {
           signal.throwIfAborted();

@@ -23,6 +23,7 @@ import { createOperationSaving } from './save-operation.ts';
 import type { OperationStore } from './store.ts';
 import { permissionLost, validateOperation } from './validation.ts';
 import { waitFor } from './wait.ts';
+import { waitForTurn } from './wait-for-turn.ts';
 
 /** `waitMs` is how long the operation may wait for its locks. `Run` and `ResolvedAction` document the rest. */
 export type RunOptions = {
@@ -253,13 +254,9 @@ export const createOperationRunner = ({
         if (options.recovered && !options.resumed && action.createLostInputFailure)
           throw action.createLostInputFailure();
         const queueTimeoutMs = options.resumed ? undefined : action.getQueueTimeoutMs?.(operation.plan);
+        const waitMs = queueTimeoutMs ?? options.waitMs;
         const stop = startInterrupting(action, active, options);
-        const acquired = locks.acquire(
-          operation.locks,
-          operation.id,
-          queueTimeoutMs ?? options.waitMs,
-          queueAbort.signal,
-        );
+        const acquired = waitForTurn({ locks, clock }, action, active, { ...options, waitMs });
         release = await acquired.finally(stop);
         if (action.reserve && !options.resumed)
           releaseReserved = await action.reserve(operation.plan, operation, queueAbort.signal);

@@ -217,6 +217,8 @@ export const warningCodes = {
   VOLUME_NOT_SHARED: 'A volume is shared storage on one node, but not on another that may run the service.',
   WAITS_FOR_OPERATION:
     'The change would wait for another operation, and fail with `BUSY` after `waitSeconds`.',
+  WAITS_FOR_UPDATE:
+    'A pin or unpin waits until Docker has completed an update of the service, and fails with `BUSY` after `waitSeconds`.',
   WAS_MANAGER: 'The old host was a manager, but its replacement is a worker.',
   WORKLOAD_INCOMPLETE: 'Some services have fewer running tasks than before.',
   WORKLOAD_UNKNOWN: 'Skep could not read the services to check the effect on them.',

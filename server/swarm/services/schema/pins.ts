@@ -73,7 +73,7 @@ const serviceDescription =
 
 operationMutation(pinServiceMutation, {
   description:
-    'Keeps a service on the hosts that have its data. Deployments, rollbacks and updates keep the pin, and a service that is created with the same name gets it. Tasks on those hosts keep running; for any other, it waits for the replacement. It needs no host access. A pin on several hosts allows one replica on each, with the warning REPLICAS_MAY_SWAP. Safety check LOCAL_DATA: the hosts lack data of the service. INVALID_ARGUMENT: it is a global service, a job, or a periodic or one-time service with replicas; a constraint rules out a host; or it has several hosts and start-first or too many replicas. BUSY: an update has not replaced all tasks, or Docker still monitors it. In the latter case, a pin that moves a task, or whose task finds no node, only warns with UPDATE_INTERRUPTED. Warning PREVIOUS_SPEC_REPLACED: only rollbackService still returns to the previous release.',
+    'Keeps a service on the hosts that have its data. Deployments, rollbacks and updates keep the pin, and a service that is created with the same name gets it. Tasks on those hosts keep running; for any other, it waits for the replacement. It needs no host access. A pin on several hosts allows one replica on each, with the warning REPLICAS_MAY_SWAP. Safety check LOCAL_DATA: the hosts lack data of the service. INVALID_ARGUMENT: it is a global service, a job, or a periodic or one-time service with replicas; a constraint rules out a host; or it has several hosts and start-first or too many replicas. It stays queued with the warning WAITS_FOR_UPDATE while an update replaces tasks or Docker monitors it. BUSY: that update has not ended within `waitSeconds`, or is paused with old tasks. A pin that moves a task, or whose task finds no node, does not wait for the monitor period, and warns with UPDATE_INTERRUPTED. Warning PREVIOUS_SPEC_REPLACED: only rollbackService still returns to the previous release.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     service: t.string({ required: true, description: serviceDescription }),
@@ -87,7 +87,7 @@ operationMutation(pinServiceMutation, {
 
 operationMutation(unpinServiceMutation, {
   description:
-    'Removes the pin of a service. Its tasks keep running, but their replacements may start on any node. A cluster with the protection level FULL remembers this, and does not pin the service again. Safety check LOCAL_DATA: a task waits for the host with its data, and would start without it. During an update, it is refused or warns like pinService.',
+    'Removes the pin of a service. Its tasks keep running, but their replacements may start on any node. A cluster with the protection level FULL remembers this, and does not pin the service again. Safety check LOCAL_DATA: a task waits for the host with its data, and would start without it. During an update, it waits or warns like pinService.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     service: t.string({ required: true, description: serviceDescription }),

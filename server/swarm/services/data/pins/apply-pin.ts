@@ -10,7 +10,7 @@ import { converge } from '../../rollout/converge.ts';
 import { listOccupiedNodeIds } from './data-places.ts';
 import { hasPinLabel, listNodeIdsOfHosts } from './labels.ts';
 import type { PinDeps, PinPlan } from './resolve.ts';
-import { checkRollbackLoss } from './rollback-loss.ts';
+import { checkRollbackLoss, findUpdateToAwait } from './rollback-loss.ts';
 import { findRunRisk } from './rules.ts';
 import type { PinSubject } from './validate-pin.ts';
 import { authorizePinWrite, getPinSpecChange, overwritePreviousPin, writePinSpec } from './write-spec.ts';
@@ -23,6 +23,21 @@ export const readTarget = (
 ): Promise<ServiceRead | null> =>
   target?.id ? requireService(deps, clusterId, target.id, [target]) : deps.services.one(clusterId, name);
 
+const movesTask = ({ hosts }: PinDeps, read: ServiceRead, hostIds: readonly string[]): boolean => {
+  const nodeIds = listNodeIdsOfHosts(hosts, hostIds);
+  return hostIds.length > 0 && listOccupiedNodeIds(read).some((id) => !nodeIds.includes(id));
+};
+
+/** Returns a warning while `checkPinWrites` would refuse these hosts because of an update that can end by itself. */
+export const findPinWaitReason = (
+  deps: PinDeps,
+  read: ServiceRead | null,
+  hostIds: readonly string[],
+): Warning | null =>
+  read && getPinSpecChange(read.stored.spec, hostIds.length) && !findRunRisk(read)
+    ? findUpdateToAwait(read, movesTask(deps, read, hostIds))
+    : null;
+
 /**
  * Checks that the record, the labels and the spec can be made to have these hosts.
  * @returns `isUnchanged` if they have them already, and the warnings about the write of the spec.
@@ -33,6 +48,7 @@ export const checkPinWrites = (
   actor: Actor,
   { cluster, name, read }: PinSubject,
   hostIds: readonly string[],
+  isDryRun = false,
 ): { isUnchanged: boolean; warnings: Warning[] } => {
   const nodeIds = listNodeIdsOfHosts(deps.hosts, hostIds);
   const changesLabels = [...cluster.nodes.values()].some(
@@ -44,8 +60,7 @@ export const checkPinWrites = (
   if (changesSpec) {
     const runRisk = findRunRisk(read);
     if (runRisk) throw runRisk;
-    const movesTask = hostIds.length > 0 && listOccupiedNodeIds(read).some((id) => !nodeIds.includes(id));
-    warnings.push(...checkRollbackLoss(read, movesTask));
+    warnings.push(...checkRollbackLoss(read, movesTask(deps, read, hostIds), isDryRun));
     authorizePinWrite(deps, actor, cluster.id, read);
   }
   const stored = deps.pins.find(cluster.id, name)?.hostIds ?? [];

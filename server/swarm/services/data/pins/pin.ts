@@ -12,10 +12,18 @@ import { findWritableCluster, getWritableCluster, requireCluster } from '../../.
 import { isSchedulable } from '../../../nodes/impact/cluster-model.ts';
 import { deadlineSchema } from '../../input.ts';
 import type { ServiceRead } from '../../read.ts';
-import { applyPinToSpec, awaitTasks, checkPinWrites, readTarget, recordPinChange } from './apply-pin.ts';
+import {
+  applyPinToSpec,
+  awaitTasks,
+  checkPinWrites,
+  findPinWaitReason,
+  readTarget,
+  recordPinChange,
+} from './apply-pin.ts';
 import { listOccupiedNodeIds } from './data-places.ts';
 import { listHostNames, listNodeIdsOfHosts, listPinNodes, writePinLabels } from './labels.ts';
 import { findPinHost, type PinDeps, resolvePinTarget } from './resolve.ts';
+import { findOpenUpdate } from './rollback-loss.ts';
 import { findPinObstacle, findRunRisk } from './rules.ts';
 import { chooseHostIds, listLostNodeIds, validatePin } from './validate-pin.ts';
 
@@ -92,6 +100,15 @@ export const pinServiceAction = (deps: PinDeps) => {
       nodes: { targets: listPinNodes(deps, clusterId, name, hostIds) },
       services: { targets },
     }),
+    findWaitReason: async (plan, { targets }) => {
+      const read = await readTarget(deps, plan, targets[0]);
+      if (!read || !findOpenUpdate(read) || findPinObstacle(read, [])) return null;
+      if (plan.hostIds.length > 0) return findPinWaitReason(deps, read, plan.hostIds);
+      // The plan gets its hosts only in the validation, because the update may still move the task.
+      const cluster = getWritableCluster(deps, plan.clusterId);
+      await deps.dataTracker.refreshTasks(cluster, read.tasks);
+      return findPinWaitReason(deps, read, chooseHostIds(deps, { cluster, name: plan.name, read }));
+    },
     validate: async (plan, operation) => {
       const { clusterId, name } = plan;
       await deps.change.readForChange(clusterId);
@@ -104,7 +121,13 @@ export const pinServiceAction = (deps: PinDeps) => {
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
       const result = await validatePin(deps, subject, plan.hostIds);
       plan.lostNodeIds = listLostNodeIds(deps, subject);
-      const { isUnchanged, warnings } = checkPinWrites(deps, operation.actor, subject, plan.hostIds);
+      const { isUnchanged, warnings } = checkPinWrites(
+        deps,
+        operation.actor,
+        subject,
+        plan.hostIds,
+        operation.dryRun,
+      );
       // A pin that a user has asked for no longer ends by itself.
       plan.isUnchanged = isUnchanged && !deps.pins.find(clusterId, name)?.isAutomatic;
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);

@@ -66,16 +66,31 @@ export const replacesPreviousRelease = ({
 const isUpdateStuck = ({ tasks }: ServiceRead): boolean =>
   tasks.some(({ state, desiredState, error }) => state === 'PENDING' && desiredState === 'RUNNING' && error);
 
+/** @param movesTask such a pin does not wait for the monitor period, because the task writes in the wrong place meanwhile. */
+const isBlockedByUpdate = (read: ServiceRead, movesTask: boolean): boolean =>
+  runsOutdatedTask(read) || (isUpdating(read.service) && !movesTask && !isUpdateStuck(read));
+
+/** Returns null unless an update blocks the write and can end by itself, which a paused one cannot. */
+export const findUpdateToAwait = (read: ServiceRead, movesTask: boolean): Warning | null =>
+  isBlockedByUpdate(read, movesTask) && !isPaused(read.service)
+    ? withMessage({
+        code: 'WAITS_FOR_UPDATE',
+        target: read.service.id,
+        title: `${read.service.name} is being updated, and its pin changes only when Docker has completed that update`,
+      })
+    : null;
+
 /**
  * Checks a write that adds or removes the constraint of a pin.
- * @param movesTask such a pin does not wait for the monitor period, because the task writes in the wrong place meanwhile.
+ * @param isDryRun a dry run does not wait for an update, and warns that the change would.
  * @throws Failure BUSY
  */
-export const checkRollbackLoss = (read: ServiceRead, movesTask: boolean): Warning[] => {
+export const checkRollbackLoss = (read: ServiceRead, movesTask: boolean, isDryRun: boolean): Warning[] => {
   const { id: target, name } = read.service;
-  const openUpdate = findOpenUpdate(read);
-  if (openUpdate && (runsOutdatedTask(read) || !(movesTask || isUpdateStuck(read)))) throw openUpdate;
-  const warnings: Warning[] = [];
+  const wait = isDryRun ? findUpdateToAwait(read, movesTask) : null;
+  const openUpdate = wait ? null : findOpenUpdate(read);
+  if (openUpdate && isBlockedByUpdate(read, movesTask)) throw openUpdate;
+  const warnings: Warning[] = wait ? [wait] : [];
   if (openUpdate)
     warnings.push(
       withMessage({

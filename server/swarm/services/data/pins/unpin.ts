@@ -12,7 +12,13 @@ import { skep } from '../../../../platform/steps/skep.ts';
 import { findWritableCluster, getWritableCluster, requireCluster } from '../../../clusters/find.ts';
 import { toImpactService } from '../../../nodes/impact/state.ts';
 import { predictSpecChanges } from '../../plan/service-effect.ts';
-import { applyPinToSpec, checkPinWrites, readTarget, recordPinChange } from './apply-pin.ts';
+import {
+  applyPinToSpec,
+  checkPinWrites,
+  findPinWaitReason,
+  readTarget,
+  recordPinChange,
+} from './apply-pin.ts';
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
 import { listHostNames, listPinNodes, writePinLabels } from './labels.ts';
 import { type PinDeps, resolvePinTarget } from './resolve.ts';
@@ -103,13 +109,15 @@ export const unpinServiceAction = (deps: PinDeps) =>
       nodes: { targets: listPinNodes(deps, clusterId, name) },
       services: { targets },
     }),
+    findWaitReason: async (plan, { targets }) =>
+      findPinWaitReason(deps, await readTarget(deps, plan, targets[0]), []),
     validate: async (plan, operation) => {
       const { clusterId, name } = plan;
       await deps.change.readForChange(clusterId);
       const read = await readTarget(deps, plan, operation.targets[0]);
       const subject = { cluster: getWritableCluster(deps, clusterId), name, read };
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
-      const { isUnchanged, warnings } = checkPinWrites(deps, operation.actor, subject, []);
+      const { isUnchanged, warnings } = checkPinWrites(deps, operation.actor, subject, [], operation.dryRun);
       plan.isUnchanged = isUnchanged && (!optsOut(subject) || deps.pins.hasOptOut(clusterId, name));
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
       const result = await validateUnpin(deps, subject);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../../../support/at.ts';
 import { createEngineApi } from '../../../../../support/engine-api.ts';
 import { enginesLabel } from '../../../../../support/engines.ts';
+import { waitForAgents, waitForOperation } from '../../../../../support/operations.ts';
 import {
   database,
   type PinFixture,
@@ -34,6 +35,12 @@ describe(`a pin and Docker's rollback (${enginesLabel})`, () => {
     await waitForUpdateState(name, 'updating');
   };
 
+  /** Returns the failure of a mutation whose wait is too short for the update. */
+  const refuseAfter = async (waitSeconds: number, mutation: string, service: string) => {
+    const { id } = await swarm.perform(mutation, { cluster: swarm.cluster, service, waitSeconds });
+    return (await waitForOperation(swarm.system.graphql, id)).failure;
+  };
+
   beforeAll(async () => {
     swarm = await startPinFixture();
   }, 240_000);
@@ -43,7 +50,7 @@ describe(`a pin and Docker's rollback (${enginesLabel})`, () => {
     await swarm.deploy('shop', database('1'), withVolume);
     const [home] = await swarm.findWorkers('shop_db');
     await startUpdate('shop_db');
-    expect(await swarm.refuse('pinService', { service: 'shop_db' })).toMatchObject({
+    expect(await refuseAfter(1, 'pinService', 'shop_db')).toMatchObject({
       code: 'BUSY',
       message: expect.stringContaining('automatic rollback'),
     });
@@ -66,7 +73,9 @@ describe(`a pin and Docker's rollback (${enginesLabel})`, () => {
     await swarm.deploy('blog', database('1'), withVolume);
     expect(listWarningCodes(await swarm.run('pinService', { service: 'blog_db' }))).toEqual([]);
     await startUpdate('blog_db');
-    expect(await swarm.refuse('unpinService', { service: 'blog_db' })).toMatchObject({ code: 'BUSY' });
+    expect(await refuseAfter(0, 'unpinService', 'blog_db')).toMatchObject({
+      code: 'BUSY',
+    });
     expect((await swarm.inspect('blog_db')).UpdateStatus.State).toBe('updating');
   });
 
@@ -112,6 +121,74 @@ describe(`a pin and Docker's rollback (${enginesLabel})`, () => {
     // The operation itself would wait for the monitor period of the moved task.
     await swarm.perform('pinService', { ...pin, waitSeconds: 0 });
     await swarm.waitUntilOn('crm_db', home);
+  });
+
+  /** Starts the mutation, and returns its id once it waits for the update. */
+  const startWaiting = async (mutation: string, service: string) => {
+    const input = { cluster: swarm.cluster, service };
+    // A restart of the server ends this request, but not its operation.
+    const response = swarm.perform(mutation, input).catch(() => null);
+    const id: string = await until(async () => {
+      const { operations } = await swarm.system.graphql(
+        `{ operations(filter: { open: true }) { edges { node { id state warnings { code } } } } }`,
+      );
+      return operations.edges.find(({ node }: any) => listWarningCodes(node).includes('WAITS_FOR_UPDATE'))
+        ?.node.id;
+    }, `${mutation} waits`);
+    return { id, response };
+  };
+
+  it('pins and unpins right after an update, once Docker has completed it', async () => {
+    await swarm.deploy('news', database('1'), withVolume);
+    const [home] = await swarm.findWorkers('news_db');
+    for (const [release, command] of [
+      ['2', 'pin'],
+      ['3', 'unpin'],
+    ]) {
+      const flags = `--env-add V=${release} --constraint-add node.hostname==${home} --update-monitor 30s`;
+      expect(await swarm.skep(`service update --detach ${flags} news_db`)).toMatchObject({ code: 0 });
+      const { code, err } = await swarm.skep(`service ${command} news_db`);
+      expect(code, err).toBe(0);
+      expect(err).not.toContain('UPDATE_INTERRUPTED');
+      expect(await swarm.listReleases('news_db')).toEqual([release]);
+      expect(await swarm.listLabelled('news_db')).toEqual(command === 'pin' ? [home] : []);
+    }
+  });
+
+  it('warns of the wait in a dry run, and can be cancelled while it waits', async () => {
+    await swarm.deploy('mail', database('1'), withVolume);
+    await startUpdate('mail_db');
+    const dryRun = await swarm.run('pinService', { service: 'mail_db', dryRun: true });
+    expect(listWarningCodes(dryRun)).toEqual(['WAITS_FOR_UPDATE', 'PREVIOUS_SPEC_REPLACED']);
+    const { id, response } = await startWaiting('pinService', 'mail_db');
+    expect(await swarm.skep(`op cancel ${id}`)).toMatchObject({ code: 0 });
+    expect(await response).toMatchObject({ state: 'CANCELLED' });
+    expect(await swarm.listLabelled('mail_db')).toEqual([]);
+  });
+
+  it('keeps waiting after a restart, and lets a rollback go first', async () => {
+    const { system } = swarm;
+    const { id } = await startWaiting('pinService', 'mail_db');
+    await system.server.stop();
+    await system.server.start();
+    await waitForAgents(system.graphql);
+    expect(await swarm.skep('service rollback mail_db')).toMatchObject({ code: 0 });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await swarm.listReleases('mail_db')).toEqual(['1']);
+    expect(await swarm.readConstraints('mail_db')).toContain(toPinConstraint('mail_db'));
+  });
+
+  it('does not wait for a paused update, which cannot end by itself', async () => {
+    await swarm.deploy('chat', database('1'), withVolume);
+    const [home] = await swarm.findWorkers('chat_db');
+    await swarm.changeWithDocker('chat_db', (spec) => {
+      spec.UpdateConfig = { ...spec.UpdateConfig, Monitor: 36_000e9, FailureAction: 'pause' };
+      spec.TaskTemplate.ContainerSpec.Command = ['sh', '-c', 'exit 1'];
+      spec.TaskTemplate.Placement.Constraints = [`node.hostname==${home}`];
+    });
+    await waitForUpdateState('chat_db', 'paused');
+    const dryRun = await swarm.run('pinService', { service: 'chat_db', hosts: [home], dryRun: true });
+    expect(listWarningCodes(dryRun)).not.toContain('WAITS_FOR_UPDATE');
   });
 
   it('warns that only Skep can still roll back to the previous release', async () => {
