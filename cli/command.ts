@@ -169,6 +169,8 @@ export const addSubcommand = <Options extends object>(
         if (stackHint)
           Object.assign(error, { hint: [stackHint, Object(error).hint ?? []].flat().join('\n') });
       }
+      if (error instanceof Error && 'hint' in error && typeof error.hint === 'string')
+        Object.assign(error, { hint: session.nameCluster(error.hint) });
       throw error;
     } finally {
       await session.close();

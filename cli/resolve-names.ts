@@ -83,9 +83,12 @@ export const noClusterHint =
 export const resolveCluster = async (session: Session, nameOrId?: string): Promise<NamedCluster> => {
   const { clusters } = await session.request(ClusterNamesDocument, {});
   const name = nameOrId ?? session.settings.cluster;
-  if (name !== null)
-    return pickByName(clusters, name, (cluster) => [cluster.name], 'cluster', 'skep cluster ls');
   const active = clusters.filter(({ state }) => state !== 'DISSOLVED');
+  if (name !== null) {
+    const chosen = pickByName(clusters, name, (cluster) => [cluster.name], 'cluster', 'skep cluster ls');
+    if (active.some((other) => other !== chosen)) session.chosenClusters.add(chosen.name);
+    return chosen;
+  }
   const [only, second] = active;
   if (!only) throw notFoundError('There is no cluster.', noClusterHint);
   if (second)

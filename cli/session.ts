@@ -1,5 +1,6 @@
 // The session that a command runs in: its server connection and its output streams.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
+import { nameClusterInText } from '../shared/name-cluster.ts';
 import { toPrintable, toSingleLine } from '../shared/printable.ts';
 import { findUnknownCoordinate } from './older-server.ts';
 import { scrubSecrets } from './output/scrub.ts';
@@ -28,6 +29,10 @@ export type Session = {
   args: readonly string[];
   /** The ids of the operations whose summary was printed. */
   summarizedIds: Set<string>;
+  /** The names of the clusters that the command has chosen among several. */
+  chosenClusters: Set<string>;
+  /** Adds `--cluster` to the commands in a text, if this command has chosen exactly one. `err` does that by itself. */
+  nameCluster(text: string): string;
   /** Aborted by Ctrl-C. */
   signal: AbortSignal;
   out(text: StyledText): void;
@@ -87,9 +92,14 @@ export const openSession = (
     })();
     return clientPromise;
   };
+  const chosenClusters = new Set<string>();
+  const nameCluster = (text: string): string => {
+    const [only = null, other] = chosenClusters;
+    return other === undefined ? nameClusterInText(text, only) : text;
+  };
   const err = (text: StyledText): void => {
     const styled = typeof text === 'string' && hasColors.err ? styleLabel(text) : text;
-    process.stderr.write(`${renderText(styled, scrubSecrets, hasColors.err)}\n`);
+    process.stderr.write(`${renderText(styled, (span) => scrubSecrets(nameCluster(span)), hasColors.err)}\n`);
   };
   const transport = createTransport(settings, err);
   let serverAge = 0;
@@ -120,6 +130,8 @@ export const openSession = (
     verbose,
     args,
     summarizedIds: new Set(),
+    chosenClusters,
+    nameCluster,
     signal,
     out: (text) => void process.stdout.write(`${renderText(text, toPrintable, hasColors.out)}\n`),
     err,

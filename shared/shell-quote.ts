@@ -24,10 +24,13 @@ export const quoteShellWord = (text: string): string => {
 
 /**
  * Quotes a value for a printed command. Quotes do not keep a program from reading `--help` as an option, so such a
- * value gets a leading space, which `skep` removes again.
+ * value gets a leading space, which `skep` removes again. Punctuation at its end is quoted, so that it does not seem to
+ * belong to the sentence around the command.
  */
-export const quoteForShell = (value: string | number): string =>
-  quoteShellWord(String(value).replace(optionPattern, ' -'));
+export const quoteForShell = (value: string | number): string => {
+  const word = quoteShellWord(String(value).replace(optionPattern, ' -'));
+  return /[.,:]$/.test(word) ? `'${word}'` : word;
+};
 
 /** Removes the space that `quoteForShell` puts before a leading dash. */
 export const restoreLeadingDash = (argument: string): string => argument.replace(/^ -/, '-');

@@ -119,7 +119,11 @@ export const addCluster = (runtime: CliRuntime, program: Command): void => {
       if (!found) throw notFoundError(`There is no cluster ${name ?? id}.`);
       const protection = await fetchProtection(session, id);
       const details = { ...found, protectData: protection !== 'NONE', protection };
-      session.out(session.format === 'json' ? JSON.stringify(details, null, 2) : formatCluster(details));
+      session.out(
+        session.format === 'json'
+          ? JSON.stringify(details, null, 2)
+          : session.nameCluster(formatCluster(details)),
+      );
       return 'succeeded';
     },
   );

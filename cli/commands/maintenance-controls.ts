@@ -72,7 +72,7 @@ export const addMaintenanceControls = (runtime: CliRuntime, maintenance: Command
         );
       if (session.format === 'json') session.out(formatJson(operation));
       else if (session.quiet) for (const node of getWaitingNodeIds(operation)) session.out(node);
-      else session.out(formatMaintenance(operation));
+      else session.out(session.nameCluster(formatMaintenance(operation)));
       return 'succeeded';
     },
   );

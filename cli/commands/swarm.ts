@@ -179,15 +179,18 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         });
         if (changed.operation.state !== 'SUCCEEDED') return reportResult(session, changed);
       }
+      // If there are other clusters, the next commands have to name this one.
+      if (cluster) await resolveCluster(session, cluster);
+      const join = session.nameCluster('skep swarm join --host HOST');
       return reportResult(session, result, () =>
         session.quiet
           ? [node]
           : [
               `Swarm initialized: current node (${node}) is now a manager.`,
               '',
-              ...formatJoinInstructions('WORKER', 'skep swarm join --host HOST'),
-              "To add a manager to this swarm, run 'skep swarm join --host HOST --role manager'.",
-              "To add a machine without an agent, run 'skep swarm join-token worker'.",
+              ...formatJoinInstructions('WORKER', join),
+              `To add a manager to this swarm, run '${join} --role manager'.`,
+              `To add a machine without an agent, run '${session.nameCluster('skep swarm join-token worker')}'.`,
             ],
       );
     },

@@ -94,7 +94,12 @@ export const addWhatIf = (runtime: CliRuntime, cluster: Command): void => {
       });
       if (!whatIf) throw clusterNotFoundError(id);
       if (session.quiet) for (const { serviceId } of whatIf.services) session.out(serviceId);
-      else session.out(session.format === 'json' ? JSON.stringify(whatIf, null, 2) : formatLoss(whatIf));
+      else
+        session.out(
+          session.format === 'json'
+            ? JSON.stringify(whatIf, null, 2)
+            : session.nameCluster(formatLoss(whatIf)),
+        );
       return 'succeeded';
     },
   );

@@ -41,10 +41,11 @@ import '../features/people/offboarding/schema.ts';
 import type { GraphQLSchema } from 'graphql';
 import { builder } from '../graphql/builder.ts';
 import { escapeMessages } from './escape-messages.ts';
+import { nameClusters } from './name-clusters.ts';
 import { acceptNames } from './references.ts';
 import { scopeRootFields } from './root-scope.ts';
 import { addOverview } from './schema-overview.ts';
 
 export const schema: GraphQLSchema = escapeMessages(
-  acceptNames(scopeRootFields(addOverview(builder.toSchema({ sortSchema: false })))),
+  acceptNames(scopeRootFields(nameClusters(addOverview(builder.toSchema({ sortSchema: false }))))),
 );

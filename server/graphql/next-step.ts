@@ -12,7 +12,7 @@ import {
 import { findHostAccessPermission } from '../swarm/services/host-access-permission.ts';
 import { builder } from './builder.ts';
 import type { Context } from './context.ts';
-import { findStepCluster } from './step-cluster.ts';
+import { findStepCluster, type InCluster, parentClusterId } from './step-cluster.ts';
 
 const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('MutationCall').implement({
   description: 'A mutation that can be sent as it is. Add a `reason` to its input.',
@@ -43,7 +43,7 @@ const StepViewRef = builder.objectRef<StepView>('StepView').implement({
 export const withPlace = <Value extends object>(value: Value, place: Place | undefined): Value =>
   place ? { ...value, place } : value;
 
-type PlacedStep = NextStep & { place?: Place };
+type PlacedStep = NextStep & InCluster;
 
 /** An operation that was refused early has no stack, but the mutation of its step may name one. */
 const getStepPlace = ({ place, mutation }: PlacedStep): Place | undefined => {
@@ -71,7 +71,8 @@ export const NextStepRef = builder.objectRef<PlacedStep>('NextStep').implement({
       nullable: true,
       description:
         'A command to paste into a shell. Replace words in capitals. If you can see several clusters, it has `--cluster` where `skep` needs that. Null: none.',
-      resolve: (step, _, context) => nameCluster(step, findStepCluster(context, step.place?.cluster)).command,
+      resolve: (step, _, context) =>
+        nameCluster(step, findStepCluster(context, step.place?.cluster ?? step[parentClusterId])).command,
     }),
     flags: t.string({
       nullable: true,

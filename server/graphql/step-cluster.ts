@@ -1,9 +1,17 @@
 // Names the cluster in the commands of next steps, for a reader who can see several clusters.
+
+import type { Place } from '../../shared/grants.ts';
+import { nameClusterInText } from '../../shared/name-cluster.ts';
 import { Failure } from '../platform/failure.ts';
-import { nameClusterInSteps } from '../platform/finding.ts';
+import { nameClusterInFinding } from '../platform/finding.ts';
 import { listClustersInScope } from '../swarm/clusters/find.ts';
 import { findNameForCommands } from '../swarm/clusters/reference.ts';
 import type { Context } from './context.ts';
+
+/** The key under which an object has the cluster of its parent in the response (api/name-clusters.ts). */
+export const parentClusterId = Symbol('parentClusterId');
+
+export type InCluster = { place?: Place; [parentClusterId]?: string };
 
 export const listVisibleClusters = ({ clusters, principals, requester }: Context) =>
   listClustersInScope(clusters, principals.getClusterScope(requester.actor, 'cluster:read'));
@@ -18,7 +26,10 @@ export const nameClusterInFailure = (context: Context, id: unknown, resolve: () 
     if (name === null || !(error instanceof Failure)) throw error;
     // Concurrent requests can share a failure, so it is copied.
     const { code, message, hint, details, retryAfterSeconds } = error;
-    throw new Failure(code, message, hint, { ...nameClusterInSteps(details, name), retryAfterSeconds });
+    throw new Failure(code, nameClusterInText(message, name), hint && nameClusterInText(hint, name), {
+      ...nameClusterInFinding(details, name),
+      retryAfterSeconds,
+    });
   };
   try {
     const result = resolve();

@@ -2,6 +2,7 @@
 
 import { abbreviateList } from '../../shared/format-names.ts';
 import { maxSubjects } from '../../shared/max-subjects.ts';
+import { nameClusterInText } from '../../shared/name-cluster.ts';
 import { formatStepWithFlags, type NextStep, nameCluster } from './next-step.ts';
 
 /** An object that a finding is about. */
@@ -122,18 +123,25 @@ export const mergeFindings = (
   };
 };
 
-/** Adds `--cluster` to the commands of all steps that need it. */
-export const nameClusterInSteps = <Finding extends FindingDetails>(
+/** Adds `--cluster` to the commands that need it, in the steps and in the texts. */
+export const nameClusterInFinding = <
+  Finding extends FindingDetails & { message?: string; hint?: string | null },
+>(
   finding: Finding,
   name: string | null,
 ): Finding => {
-  const complete = (step: NextStep): NextStep => nameCluster(step, name);
+  const { message, hint, title, subjects, nextSteps } = finding;
+  const inText = (text: string): string => nameClusterInText(text, name);
+  const inStep = (step: NextStep): NextStep => nameCluster(step, name);
   return {
     ...finding,
-    subjects: finding.subjects?.map((item) =>
-      toSubject(item, undefined, item.nextStep && complete(item.nextStep)),
+    ...(message && { message: inText(message) }),
+    ...(hint && { hint: inText(hint) }),
+    ...(title && { title: inText(title) }),
+    subjects: subjects?.map((item) =>
+      toSubject(item, item.detail && inText(item.detail), item.nextStep && inStep(item.nextStep)),
     ),
-    nextSteps: finding.nextSteps?.map(complete),
+    nextSteps: nextSteps?.map(inStep),
   };
 };
 

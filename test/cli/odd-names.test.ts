@@ -129,7 +129,7 @@ describe('machines with odd names, on simulated engines', () => {
     const pasted = await pasteCommand(getCommand(detail)).catch((error: unknown) => error);
     await succeed('proceedMaintenance', { operation: id });
     await waitForOperation(system.graphql, id);
-    expect(pasted).toEqual({ args: ['maintenance', 'proceed', name], files: [] });
+    expect(pasted).toEqual({ args: ['maintenance', 'proceed', name, '--cluster', 'test'], files: [] });
     expect(detail).not.toMatch(controlPattern);
   });
 

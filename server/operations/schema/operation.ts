@@ -10,7 +10,7 @@ import { addFindingFields, resolveFindingMessage } from '../../graphql/finding.t
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
 import { withPlace } from '../../graphql/next-step.ts';
 import { findStepCluster } from '../../graphql/step-cluster.ts';
-import { nameClusterInSteps } from '../../platform/finding.ts';
+import { nameClusterInFinding } from '../../platform/finding.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { awaitedActions } from '../step-status.ts';
 import { isUnchangedOperation } from '../unchanged.ts';
@@ -218,7 +218,7 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
         if (!failure) return null;
         // An operation that was refused early has no cluster, but its input may name one.
         const name = findStepCluster(context, operation.clusterId ?? Object(operation.input).cluster);
-        return inPlaceOf(operation)(nameClusterInSteps(failure, name));
+        return inPlaceOf(operation)(nameClusterInFinding(failure, name));
       },
       description: 'Set if FAILED, REFUSED or UNRESOLVED, or if CANCELLED before it began.',
     }),

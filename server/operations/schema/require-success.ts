@@ -7,7 +7,7 @@ import { viewFinding } from '../../graphql/finding-view.ts';
 import { resolveStep } from '../../graphql/next-step.ts';
 import { findStepCluster } from '../../graphql/step-cluster.ts';
 import { Failure, type FailureInfo, remedy, toFailureInfo } from '../../platform/failure.ts';
-import { maskFindingDetails, nameClusterInSteps } from '../../platform/finding.ts';
+import { maskFindingDetails, nameClusterInFinding } from '../../platform/finding.ts';
 import { type NextStep, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Operation } from '../operation.ts';
@@ -37,7 +37,7 @@ export const assertSucceeded = (context: Context, operation: Operation): void =>
   const { id, state, dryRun, clusterId, stack } = operation;
   if (state === 'SUCCEEDED') return;
   const place = { cluster: clusterId, stack };
-  const failure = nameClusterInSteps(describeState(operation), findStepCluster(context, clusterId));
+  const failure = nameClusterInFinding(describeState(operation), findStepCluster(context, clusterId));
   const view = viewFinding(context, { ...failure, place });
   const filter = (text: string): string => filterEngineMessage(context, text);
   const { subjects, nextSteps, ...details } = maskFindingDetails(view, filter);

@@ -6,6 +6,7 @@ import { diffProblems } from '../../../server/features/monitoring/problems/publi
 import { mutationStep, nameCluster, nextStep, type SkepCommand } from '../../../server/platform/next-step.ts';
 import { chain, regardless } from '../../../server/platform/steps/command.ts';
 import { skep } from '../../../server/platform/steps/skep.ts';
+import { nameClusterInText } from '../../../shared/name-cluster.ts';
 import { stackMutationRules } from '../access/grants/rules.ts';
 
 const named = { id: 'i', name: 'n' };
@@ -36,6 +37,7 @@ const samples: { [Name in keyof typeof skep]?: Parameters<(typeof skep)[Name]>[]
   rollGracefully: [[['n']]],
   scaleServices: [[[{ name: 's', replicas: 1 }]]],
   setAvailability: [['PAUSE', ['n']]],
+  setProtection: [[named, 'FULL']],
   testReceiver: [[named], [{ ...named, channel: {} }]],
   unlockHosts: [[['h']]],
   unlockWithKey: [[['h']]],
@@ -54,6 +56,21 @@ const commands = Object.entries(skep).flatMap(([name, build]) =>
     (build as (...args: unknown[]) => SkepCommand)(...args),
   ),
 );
+
+it.each([
+  'Pause it: COMMAND',
+  'run COMMAND. Or wait',
+  'fix it (COMMAND), then wait',
+  'see: COMMAND; or wait\nCode: 1',
+])('names the cluster in the sentence "%s" as in the step', (sentence) => {
+  const odd = skep.labelNodes('k', 'v.', ["it's; skep service ls", 'a,b', '-x', 'line\nbreak', 'n.']);
+  for (const command of [...commands, odd, chain(odd, regardless(odd), skep.listHosts(), odd)]) {
+    const write = (text: string): string => sentence.replace('COMMAND', () => text);
+    const named = write(nameCluster(command, 'my swarm').command);
+    expect(nameClusterInText(write(command.command), 'my swarm')).toBe(named);
+    expect(nameClusterInText(named, 'other')).toBe(named);
+  }
+});
 
 const callers = (['viewer', 'operator', 'admin', 'owner'] as const).flatMap((role) =>
   [null, ['shop']].map((stacks): Grants => [{ role, permissions: [], clusters: null, stacks }]),

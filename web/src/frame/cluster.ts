@@ -2,6 +2,7 @@
 // problems. A cluster that was rebuilt leads to its successor.
 import { useEffect } from 'react';
 import { useLocation, useSearchParams } from 'wouter';
+import { nameClusterInText } from '../../../shared/name-cluster.ts';
 import { type ClusterSummary, useSituation } from './situation.tsx';
 
 const storageKey = 'skep-cluster';
@@ -54,6 +55,13 @@ export const useClusterHref = (): ((path: string, cluster?: string) => string) =
   const current = useCluster();
   return (path, cluster = current?.id) =>
     clusters.length < 2 || cluster === undefined ? path : `${path}?${new URLSearchParams({ cluster })}`;
+};
+
+/** Returns a function that adds `--cluster` to the commands in a text, if there are several clusters. */
+export const useNameCluster = (id: string): ((text: string) => string) => {
+  const { clusters } = useSituation();
+  const name = clusters.length > 1 ? (findByRef(clusters, id)?.name ?? null) : null;
+  return (text) => nameClusterInText(text, name);
 };
 
 /** Resolves a cluster from a URL, which may have its name. Grants have only ids. */

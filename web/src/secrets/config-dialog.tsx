@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'react';
 import { sh } from '../../../shared/shell-quote.ts';
 import { ConfigContentDocument, type ConfigContentQuery } from '../../generated/documents.ts';
+import { useNameCluster } from '../frame/cluster.ts';
 import { type ApiResponse, tryRequest } from '../live/transport.ts';
 import { toObjectPlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -25,6 +26,7 @@ export const ConfigDialog = ({
   const [isEditing, setEditing] = useState(startsEditing);
   const checkPermission = usePermission();
   const { id, name, cluster } = config;
+  const nameCluster = useNameCluster(cluster.id);
   // The content is not cached, because each reading is audited.
   useEffect(() => {
     void tryRequest(ConfigContentDocument, { cluster: cluster.id, config: id }).then(setResponse);
@@ -58,7 +60,9 @@ export const ConfigDialog = ({
       }
     >
       {response ? <ErrorList errors={response.errors} /> : <Loading what="the config" />}
-      {content?.text === null && <p>This config is not text. To save it: {sh`skep config cat ${name}`}</p>}
+      {content?.text === null && (
+        <p>This config is not text. To save it: {nameCluster(sh`skep config cat ${name}`)}</p>
+      )}
       {content?.text != null && (
         <Field label="Content">
           <textarea className="mono" rows={16} wrap="off" value={content.text} readOnly />

@@ -141,7 +141,7 @@ export const planServiceUndo = async (
       : notStored;
   const envNotRestored = explain(
     'the values of its environment',
-    `values of environment variables of ${name} are not stored: enter them again with skep service update ${quoteForShell(name)} --env`,
+    `values of environment variables of ${name} are not stored: enter them again with skep service update ${quoteForShell(name)} --env-add NAME=VALUE`,
   );
   if (hadEnv) notRestored.push(envNotRestored);
   else if (changes.length === 0)

@@ -2,6 +2,7 @@
 // server that is killed at any moment neither loses a message nor adds it twice.
 
 import type { Incident as Row } from '../../../../prisma/generated/client.ts';
+import { nameClusterInText } from '../../../../shared/name-cluster.ts';
 import { isRetiredAndOffline } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { uuidv7 } from '../../../platform/ids.ts';
@@ -138,13 +139,14 @@ export const startNotifier = async ({
 
   const format = ({ id, clearedAt }: Incident, due: readonly DueMessage[]): Change['messages'] =>
     due.map(({ channel, ...message }) => {
-      const { clusterId, next, alternative } = message.problem;
+      const { clusterId, cause, next, alternative } = message.problem;
       const name = findNameForCommands(clusters.list(), clusterId);
       const isEnd = message.type === 'problem.resolved';
       const notification = {
         ...message,
         problem: {
           ...message.problem,
+          cause: nameClusterInText(cause, name),
           next: nameCluster(next, name),
           ...(alternative && { alternative: nameCluster(alternative, name) }),
         },

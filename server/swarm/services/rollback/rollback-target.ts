@@ -39,7 +39,7 @@ export const cannotRollBack = (name: string, problem: string, hint?: string): Fa
     'NO_PREVIOUS_SPEC',
     `${name} ${problem}`,
     hint ??
-      sh`choose a version from skep service history ${name} and pass it with --to, or update it instead: skep service update ${name}`,
+      sh`choose a version (skep service history ${name}) and pass it with --to, or update it instead: skep service update ${name}`,
   );
 
 /** @throws Failure NOT_FOUND, FORBIDDEN, NO_PREVIOUS_SPEC */

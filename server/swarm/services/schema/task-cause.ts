@@ -58,7 +58,9 @@ builder.objectField(TaskRef, 'cause', (t) =>
       const reason = await explainTask.explain(cluster.id, task, scope);
       const service = state.service(cluster.id, task.serviceId ?? '');
       const place = { cluster: cluster.id, stack: service && getStackName(service) };
-      return reason && { ...reason, next: withPlace(postponeActivation(state, cluster, reason.next), place) };
+      if (!reason) return null;
+      const next = withPlace(postponeActivation(state, cluster, reason.next), place);
+      return withPlace({ ...reason, next }, place);
     },
   }),
 );

@@ -3,14 +3,12 @@ import { isInStackScope, wholeCluster } from '../../../../../shared/grants.ts';
 import { ActorRef, FailureRef } from '../../../../audit/schema/record.ts';
 import { builder, toEnumValues, withPermission } from '../../../../graphql/builder.ts';
 import { withPlace } from '../../../../graphql/next-step.ts';
-import { findStepCluster } from '../../../../graphql/step-cluster.ts';
 import {
   addChangeSubscription,
   type ChangeEvent,
   ChangeEventRef,
 } from '../../../../operations/schema/events.ts';
 import { WarningRef } from '../../../../operations/schema/operation.ts';
-import { nameClusterInSteps } from '../../../../platform/finding.ts';
 import { listQueriedClusters } from '../../../../swarm/clusters/query-scope.ts';
 import { ResolveImageEnum } from '../../stacks/schema/inputs.ts';
 import { StackRef } from '../../stacks/schema/stack.ts';
@@ -161,11 +159,7 @@ const GitSourceRef = builder.objectRef<GitSource>('GitSource').implement({
       type: SyncIssueRef,
       nullable: true,
       description: 'What failed or waits. It stays until a later sync has ended.',
-      resolve: (source, _, context) => {
-        const issue = getIssue(context.syncMonitor.observe(source).status);
-        const name = findStepCluster(context, source.clusterId);
-        return issue && { ...issue, failure: nameClusterInSteps(issue.failure, name) };
-      },
+      resolve: (source, _, context) => getIssue(context.syncMonitor.observe(source).status),
     }),
     headCommit: t.field({
       type: CommitRef,

@@ -33,7 +33,7 @@ export const readLastKnownServices = async (
     throw new Failure(
       'CLUSTER_UNREACHABLE',
       'no manager can be read, and this server stored no environment values (SKEP_MAX_VERSIONS=0)',
-      'use your own stack file; skep service inspect shows the rest',
+      'use your own stack file; to see the rest: skep service inspect SERVICE',
     );
   const ids = members.map(({ id }) => id);
   return (await lastKnown.readEngineServices(clusterId, ids)).map(parseDeployedService);

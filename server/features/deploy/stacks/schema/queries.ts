@@ -2,9 +2,7 @@
 
 import * as z from 'zod';
 import { builder, withPermission } from '../../../../graphql/builder.ts';
-import { findStepCluster } from '../../../../graphql/step-cluster.ts';
 import { invalidInput } from '../../../../platform/failure.ts';
-import { nameClusterInSteps } from '../../../../platform/finding.ts';
 import { listClustersInScope } from '../../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../../swarm/clusters/object-rules/stack-scope.ts';
 import { allowStaleDescription } from '../../../../swarm/services/schema/queries.ts';
@@ -86,9 +84,7 @@ builder.queryFields((t) => ({
       const hint = findPlanRefusal(deps, requester.actor, found.id, plan)?.hint ?? null;
       for (const { step, message } of listStepDenials(deps, requester.actor, place, plan.steps))
         step.problems.unshift(message);
-      const name = findStepCluster(context, found.id);
-      const warnings = plan.warnings.map((warning) => nameClusterInSteps(warning, name));
-      return { ...plan, warnings, refusalHint: hint };
+      return { ...plan, refusalHint: hint };
     },
   }),
 }));
