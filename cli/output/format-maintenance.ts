@@ -1,6 +1,7 @@
 // Formats the status of a rolling maintenance for the terminal.
 
 import { formatEngineVersions } from '../../shared/engine-versions.ts';
+import { isUsableNodeName } from '../../shared/node-name.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import type { MaintenanceByIdQuery } from '../generated/documents.ts';
@@ -65,8 +66,8 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
     ...targets
       .filter((target) => target.state === 'RUNNING' && isWaitingForServices(target.id))
       .map(
-        ({ name }) =>
-          `\nTo stop waiting for the services of ${toSingleLine(name)}: skep maintenance proceed ${quoteForShell(name)} --override WORKLOAD_INCOMPLETE --reason REASON`,
+        ({ id: nodeId, name }) =>
+          `\nTo stop waiting for the services of ${toSingleLine(name)}: skep maintenance proceed ${quoteForShell(isUsableNodeName(name) ? name : (nodeId ?? name))} --override WORKLOAD_INCOMPLETE --reason REASON`,
       ),
     ...(failure ? ['', describeFailure(operation)] : []),
   ].join('\n');

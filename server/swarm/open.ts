@@ -178,7 +178,7 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     readAnonymousData: dataTracker.readAnonymousData,
     findPinHosts: (clusterId, serviceId) => {
       const cluster = clusters.find(clusterId);
-      return cluster ? findPinHosts({ state, dataTracker }, cluster, serviceId) : null;
+      return cluster ? findPinHosts({ state, dataTracker, hosts }, cluster, serviceId) : null;
     },
     checkHold: (...args) => checkHold({ hosts, clusters, state, dataTracker }, ...args),
     checkWaitingTasks: (...args) => checkNodeChange({ hosts, clusters, state, dataTracker }, ...args),

@@ -23,6 +23,7 @@ import { skep } from '../../platform/steps/skep.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
 import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
+import { findNodeReference } from '../nodes/node-reference.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { removeAllTemporary, retryRead } from '../services/temporary/remove-temporary.ts';
 import { waitForKnownNodes } from './await-known-nodes.ts';
@@ -213,8 +214,9 @@ const restoreNodeAndServices = async (
   if (leftovers.length > 0) {
     const names = leftovers.map(({ service }) => service.name).join(', ');
     const title = `${node.hostname} stays paused, because ${names} would lose tasks on it`;
-    const message = `${title}; once the temporary constraint is gone, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(node.hostname)}`;
-    const restore = skep.setAvailability(earlier, [node.hostname], [node.id]);
+    const reference = findNodeReference(deps, node);
+    const message = `${title}; once the temporary constraint is gone, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(reference)}`;
+    const restore = skep.setAvailability(earlier, [reference], [node.id]);
     const nextSteps = [
       mutationStep('Once the temporary constraint is gone, restore its availability', restore),
     ];

@@ -44,7 +44,7 @@ export const suggestMovingData = (
   );
   if (!node || decommission?.relocations) return [];
   if (decommission) return [moveDataStep];
-  const reference = toNodeReference(node, requireCluster(deps.clusters, clusterId).nodes);
+  const reference = toNodeReference(node, requireCluster(deps.clusters, clusterId).nodes, deps.hosts);
   return [
     mutationStep(
       `Decommission ${node.hostname} instead, and move its volumes to other nodes`,

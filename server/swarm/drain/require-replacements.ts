@@ -8,6 +8,7 @@ import { Failure, remedy } from '../../platform/failure.ts';
 import { mutationStep, nextStep } from '../../platform/next-step.ts';
 import { withFlags } from '../../platform/steps/command.ts';
 import { skep } from '../../platform/steps/skep.ts';
+import { findNodeReference } from '../nodes/node-reference.ts';
 import { awaitWorkload } from './await-workload.ts';
 import { type DrainStart, failAndRestore, type GracefulDeps, type GracefulPlan } from './graceful.ts';
 
@@ -56,12 +57,13 @@ export const requireReplacements = async (
         start,
         new Failure('WORKLOAD_INCOMPLETE', message, remedy(override, overrideStep)),
       );
+    const reference = findNodeReference(deps, start.node);
     throw new Failure(
       'WORKLOAD_INCOMPLETE',
       `${message}; ${hostname} stays in the swarm, in drain`,
       remedy(
-        `${override}; to use it again, run: skep node update --availability active ${quoteForShell(hostname)}`,
-        mutationStep('Use it again', skep.activateNode(hostname, nodeId), plan.clusterId),
+        `${override}; to use it again, run: skep node update --availability active ${quoteForShell(reference)}`,
+        mutationStep('Use it again', skep.activateNode(reference, nodeId), plan.clusterId),
         overrideStep,
       ),
     );

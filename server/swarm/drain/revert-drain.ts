@@ -8,6 +8,7 @@ import { skep } from '../../platform/steps/skep.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeChangeEntry, NodeChangeHistory } from '../nodes/change-history.ts';
 import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
+import { findNodeReference } from '../nodes/node-reference.ts';
 
 export type RevertDeps = EmptyDeps & { nodeChanges: NodeChangeHistory };
 type DrainedNode = { clusterId: string; id: string; hostname: string; earlier: Availability };
@@ -36,8 +37,9 @@ export const revertDrain = async (deps: RevertDeps, run: Run, node: DrainedNode)
   const later = await findLaterChange(deps, run, node).catch(ignoreFailure);
   if (later && later.new !== earlier) {
     const state = `${hostname} stays ${later.new}, because someone else set that meanwhile`;
-    const message = `${state}; to undo that, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(hostname)}`;
-    const restore = skep.setAvailability(earlier, [hostname], [id]);
+    const reference = findNodeReference(deps, node);
+    const message = `${state}; to undo that, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(reference)}`;
+    const restore = skep.setAvailability(earlier, [reference], [id]);
     const nextSteps = [mutationStep('To undo that, restore its earlier availability', restore)];
     run.warn({ code: 'CHANGED_SINCE', message, title: state, nextSteps, target: id });
     return state;

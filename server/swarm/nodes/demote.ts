@@ -141,7 +141,7 @@ const demotionHooks: ObserveHooks = {
     role === 'WORKER' && managerStatus !== null && waitedMs > deferredAfterMs
       ? 'Docker delays the demotion until a quorum would remain, and checks again every few seconds'
       : null,
-  explainTimeout: ({ hostname, role, managerStatus }) =>
+  explainTimeout: ({ id, hostname, role, managerStatus }) =>
     role === 'WORKER' && managerStatus !== null
       ? new Failure(
           'DEMOTION_PUT_OFF',
@@ -149,7 +149,7 @@ const demotionHooks: ObserveHooks = {
           remedy(
             'bring the unreachable managers back, and Docker demotes it; to undo the demotion, run promoteNodes',
             nextStep('Bring the unreachable managers back, and Docker demotes it'),
-            nextStep('Or undo the demotion', skep.promoteNodes([hostname])),
+            nextStep('Or undo the demotion', skep.promoteNodes([id])),
           ),
         )
       : null,

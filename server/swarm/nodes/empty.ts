@@ -6,15 +6,22 @@ import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import { hasNotEnded, isActiveJobTask, isDelayed, type Task } from '../tasks/tasks.ts';
 import { setAvailability } from './availability.ts';
 import type { NodeUpdater } from './change.ts';
+import { findNodeReference } from './node-reference.ts';
 import { requireNode } from './plan.ts';
 import type { WorkloadReader } from './workload.ts';
 
-export type EmptyDeps = { change: NodeUpdater; read: ClusterReader; workload: WorkloadReader; clock: Clock };
+export type EmptyDeps = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
+  change: NodeUpdater;
+  read: ClusterReader;
+  workload: WorkloadReader;
+  clock: Clock;
+};
 
 /** EMPTY: no task is left. CANCELLED: the operation was cancelled first, and the node is still in drain. */
 export type DrainResult = 'EMPTY' | 'CANCELLED';
@@ -141,6 +148,6 @@ const createDeadlineFailure = async (
   return new Failure(
     'DRAIN_DEADLINE',
     `${node.hostname} stays in drain with ${left.length} tasks left: ${await formatTasks(deps, clusterId, left)}${hasOnlyJobs ? `; ${jobsLeftDetail}` : ''}`,
-    `run it again to keep waiting, ${hasOnlyJobs ? '' : 'check why the tasks do not stop, '}or run: skep node update --availability active ${quoteForShell(node.hostname)}`,
+    `run it again to keep waiting, ${hasOnlyJobs ? '' : 'check why the tasks do not stop, '}or run: skep node update --availability active ${quoteForShell(findNodeReference(deps, node))}`,
   );
 };

@@ -15,6 +15,7 @@ import {
 } from '../nodes/explain-placement.ts';
 import type { ImpactTask } from '../nodes/impact/state.ts';
 import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
+import { toNodeReference } from '../nodes/node-reference.ts';
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { findRenamedNode } from '../nodes/renamed-node.ts';
 import { computeCapacities, isEligibleNode, type NodeCapacity } from '../tasks/placement.ts';
@@ -298,6 +299,8 @@ export const createTaskExplainer = ({
       const cause = getTaskCause(task, {
         cluster: clusterId,
         node: node?.hostname ?? 'its node',
+        nodeReference: cluster && node ? toNodeReference(node, cluster.nodes) : undefined,
+        hostName: node && hosts.findByMember(node.id)?.name,
         service: service?.name ?? task.serviceId ?? '',
         memoryLimitBytes: service?.resources.memoryLimitBytes ?? null,
         endpoints: service ?? { networks: [], ports: [] },

@@ -28,6 +28,9 @@ export type Cause = {
 export type TaskContext = {
   cluster: string;
   node: string;
+  /** What names the node, and its host, in a command. The default of both is `node`. */
+  nodeReference?: string | undefined;
+  hostName?: string | undefined;
   service: string;
   memoryLimitBytes: number | null;
   endpoints: ServiceEndpoints;
@@ -108,11 +111,11 @@ const exitCodeMeanings: Readonly<Record<string, string>> = {
 };
 
 const describeOutOfMemory: DescribeCause = (_, context) => {
-  const { node, nodeId, memoryLimitBytes: limit } = context;
+  const { node, nodeReference = node, nodeId, memoryLimitBytes: limit } = context;
   if (!limit)
     return [
       'killed for lack of memory',
-      viewStep('Limit the memory of the services on this node', skep.listNodeTasks(node, nodeId)),
+      viewStep('Limit the memory of the services on this node', skep.listNodeTasks(nodeReference, nodeId)),
       `${node} had none left`,
     ];
   return [
@@ -159,9 +162,9 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
   ],
   [
     endsWithPattern('no space left on device'),
-    (_, { node, nodeId }) => [
+    (_, { node, hostName = node, nodeId }) => [
       `the disk of ${node} is full`,
-      nextStep(`Free space on ${node}`, skep.pruneHost(node), stepView('NODE_DISK', nodeId)),
+      nextStep(`Free space on ${node}`, skep.pruneHost(hostName), stepView('NODE_DISK', nodeId)),
     ],
   ],
   [
@@ -182,11 +185,11 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
   ],
   [
     endsWithPattern('assigned node no longer meets constraints'),
-    (_, { node, service }) => [
+    (_, { node, nodeReference = node, service }) => [
       `its constraints or reservations no longer fit ${node}`,
       viewStep(
         'Compare them with the node',
-        chain(skep.inspectService(service), regardless(skep.inspectNode(node))),
+        chain(skep.inspectService(service), regardless(skep.inspectNode(nodeReference))),
       ),
     ],
   ],
@@ -285,7 +288,7 @@ export const isKnownTaskError = (error: string): boolean => rules.some(([pattern
 /** Explains why a task that has not ended is not running. */
 const explainWaitingTask = (
   { state, stateAt, image, nodeId }: Task,
-  { node, service, endpoints, now }: TaskContext,
+  { node, nodeReference = node, service, endpoints, now }: TaskContext,
 ): Cause | null => {
   switch (state) {
     case 'NEW':
@@ -303,7 +306,7 @@ const explainWaitingTask = (
     case 'ACCEPTED':
       return toCause([
         `waits for the engine of ${node}`,
-        viewStep('Check the node', skep.listNodeTasks(node, nodeId)),
+        viewStep('Check the node', skep.listNodeTasks(nodeReference, nodeId)),
       ]);
     case 'PREPARING':
       return toCause([

@@ -103,7 +103,7 @@ describe.skipIf(engines.kind !== 'real')(
         services: [{ name: 'shop_db', replicas: 1 }],
         data: [{ kind: 'VOLUME', source: 'shop_db_data' }],
         sourceHostname: source.hostname,
-        target,
+        target: { ...target, reference: target.hostname },
       });
       await pasteAll(steps.flatMap(({ command }) => command ?? []));
       await swarm.waitUntilReady();

@@ -81,6 +81,7 @@ const describeWait = (
 ): StepReport => {
   const { nodeId, target, work } = node;
   const { name } = target;
+  const { reference = name } = work;
   const availability = clusters.find(clusterId)?.nodes.get(nodeId)?.availability ?? 'DRAIN';
   const keepsTasks = work.skipsDrain;
   const state = keepsTasks ? 'is ready to restart' : 'is drained';
@@ -88,7 +89,7 @@ const describeWait = (
     const message = `someone set ${name} to ${availability} during its maintenance, so it may run tasks again`;
     run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
     return {
-      detail: `${message}; before you work on it, run: docker node update --availability drain ${quoteForShell(name.startsWith('-') ? nodeId : name)}`,
+      detail: `${message}; before you work on it, run: docker node update --availability drain ${quoteForShell(name.startsWith('-') ? nodeId : reference)}`,
       awaitedAction: 'RUN_COMMAND',
     };
   }
@@ -96,7 +97,7 @@ const describeWait = (
   if (commandWait !== null) return commandWait;
   if (proceed === 'REBOOT' && clusters.find(clusterId)?.nodes.get(nodeId)?.status.state === 'DOWN')
     return `${name} is down, and continues when it has booted`;
-  const proceedCommand = `skep maintenance proceed ${quoteForShell(name)}`;
+  const proceedCommand = `skep maintenance proceed ${quoteForShell(reference)}`;
   if (proceed === 'REBOOT')
     return awaitUser(
       'SKIP_REBOOT',

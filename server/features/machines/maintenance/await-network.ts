@@ -104,7 +104,7 @@ const waitForTest = async (
   if (reason === null && open.length > 0 && !run.cancel.aborted)
     run.warn({
       code: 'DATA_PATH_INCONCLUSIVE',
-      message: `Skep could not confirm that overlay networks work again ${formatDirections(open)}: ${open[0]?.detail}; run: ${sh`skep preflight ${name}`}`,
+      message: `Skep could not confirm that overlay networks work again ${formatDirections(open)}: ${open[0]?.detail}; run: ${sh`skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? name}`}`,
       target: nodeId,
     });
   else if (open.length === 0) updateStep(`the overlay network of ${name} works as before`);
@@ -162,7 +162,11 @@ export const waitForPaths = async (
       throw new Failure(
         'NOT_BACK',
         `the network of ${name} did not come back within ${plan.backDeadlineSeconds} seconds${work.skipsDrain ? '' : ', so it stays in drain'}: ${reason}`,
-        formatRestartHint(`repair it, and test it with ${sh`skep preflight ${name}`}`, name, work),
+        formatRestartHint(
+          `repair it, and test it with ${sh`skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? name}`}`,
+          name,
+          work,
+        ),
       );
   });
   return !run.cancel.aborted;

@@ -45,7 +45,7 @@ export const recordOpenPorts = async (
   const unchecked = ports.filter(({ port }) => !openPorts.some((open) => open.port === port));
   run.warn({
     code: 'PUBLISHED_PORT_NOT_CHECKED',
-    message: `Skep could not connect to ${formatPublishedPorts(unchecked)} of ${name} before its maintenance, and will not check there afterwards; for the cause, run: ${sh`skep preflight ${name}`}`,
+    message: `Skep could not connect to ${formatPublishedPorts(unchecked)} of ${name} before its maintenance, and will not check there afterwards; for the cause, run: ${sh`skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? name}`}`,
     target: nodeId,
   });
 };
@@ -115,7 +115,7 @@ export const waitForPorts = async (
     );
     if (pending.length === 0) return updateStep(`the published ports of ${target.name} connect again`);
     const message = `${target.name} is back and ${work.earlier}, but Skep can no longer connect to its ${formatPublishedPorts(pending)}`;
-    const hint = sh`check its firewall, and run: skep preflight ${target.name}`;
+    const hint = sh`check its firewall, and run: skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? target.name}`;
     if (settleSeconds && !run.cancel.aborted)
       throw new Failure('PUBLISHED_PORT_UNREACHABLE', `${message} after ${seconds} seconds`, hint);
     run.warn({ code: 'PUBLISHED_PORT_UNREACHABLE', message: `${message}; ${hint}`, target: nodeId });

@@ -52,7 +52,7 @@ export const explainWaitForClient = (
  * @returns null once the command has succeeded.
  */
 export const describeCommandWait = (
-  { target: { name }, work: { command } }: MaintainedNode,
+  { target: { name }, work: { command, reference = name } }: MaintainedNode,
   state: string,
 ): StepReport | null => {
   if (!command || command.state === 'SUCCEEDED') return null;
@@ -62,6 +62,6 @@ export const describeCommandWait = (
   return awaitUser(
     'SKIP_COMMAND',
     `${name} ${state}, and its command ${command.cause}; repeat it with skep maintenance exec`,
-    sh`, or skip it with: skep maintenance proceed ${name}`,
+    sh`, or skip it with: skep maintenance proceed ${reference}`,
   );
 };

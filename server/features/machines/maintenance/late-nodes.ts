@@ -7,6 +7,7 @@ import { waitFor } from '../../../operations/wait.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { setAvailability } from '../../../swarm/nodes/availability.ts';
+import { findNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { hasNotEnded, isEnding } from '../../../swarm/tasks/tasks.ts';
 import { listHomeNodeIds } from './data-homes.ts';
 import type { MaintenanceDeps } from './deps.ts';
@@ -87,7 +88,7 @@ const createLateNodeGuard = (
       await waitFor(run, poll, { timeoutMs: stopTimeoutMs, intervalMs: pollIntervalMs });
       for (const { id, hostname, availability } of listPaused()) {
         if (availability !== 'PAUSE') continue;
-        const message = `${hostname} stays paused, because a new task could write to the volume of an old one. When it is back and its old tasks have ended, run: ${sh`skep node update --availability active ${hostname}`}`;
+        const message = `${hostname} stays paused, because a new task could write to the volume of an old one. When it is back and its old tasks have ended, run: ${sh`skep node update --availability active ${findNodeReference(deps, { id, hostname })}`}`;
         run.warn({ code: 'TWO_WRITERS', message, target: id });
       }
     },

@@ -10,6 +10,7 @@ import { Failure } from '../../../platform/failure.ts';
 import { remedies } from '../../../platform/remedies.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { assertNotCopied } from '../../../swarm/nodes/copied-nodes.ts';
+import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { inRequestOrder } from '../../../swarm/nodes/plan.ts';
 import { explainSharedServices } from './await-services.ts';
 import { explainWaitForClient } from './commands.ts';
@@ -133,6 +134,7 @@ const reserveNode = async (
       return reason ?? 'it was paused or has ended';
     }
     const work: NodeMaintenance = {
+      reference: toNodeReference(node, nodes),
       phase: 'DRAIN',
       earlier: node.availability,
       since: deps.clock.now().toISOString(),

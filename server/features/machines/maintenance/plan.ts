@@ -92,6 +92,8 @@ export type NodeCommand = {
 
 /** The stored state of a node during or after its maintenance. Times are ISO 8601. */
 export type NodeMaintenance = {
+  /** Names the node in commands. The plans of 0.6.0 and earlier lack it. */
+  reference?: string;
   phase: MaintenancePhase;
   /** The node's previous availability, which is restored at the end. */
   earlier: Availability;

@@ -2,7 +2,7 @@
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { NodeMaintenance } from './plan.ts';
 
-export type DrainState = Pick<NodeMaintenance, 'earlier' | 'skipsDrain'>;
+export type DrainState = Pick<NodeMaintenance, 'earlier' | 'skipsDrain' | 'reference'>;
 
 /**
  * A repeated maintenance would keep the node drained, so the hint first restores the node's earlier availability.
@@ -11,11 +11,11 @@ export type DrainState = Pick<NodeMaintenance, 'earlier' | 'skipsDrain'>;
 export const formatRestartHint = (
   repair: string,
   nodeName: string,
-  { earlier, skipsDrain }: DrainState,
+  { earlier, skipsDrain, reference = nodeName }: DrainState,
 ): string => {
   const restore =
     skipsDrain || earlier === 'DRAIN'
       ? ''
-      : sh`, then run: skep node update --availability ${earlier.toLowerCase()} ${nodeName}`;
+      : sh`, then run: skep node update --availability ${earlier.toLowerCase()} ${reference}`;
   return `${repair}${restore}. Start the maintenance again for the remaining nodes`;
 };

@@ -224,7 +224,7 @@ export const createFindingCollector = (
           .flatMap(({ record }) => (record?.role === 'HOME' ? record : []));
         const replacedIds = hosts.list().flatMap(({ replaces }) => replaces.map((former) => former.id));
         leftBehind.push(
-          ...detectDataProblems(cluster, service, homes, state.tasks(cluster.id, id), replacedIds),
+          ...detectDataProblems(hosts, cluster, service, homes, state.tasks(cluster.id, id), replacedIds),
         );
       }
       const dataFindings = addCopyFindings(sources, cluster, leftBehind);

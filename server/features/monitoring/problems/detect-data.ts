@@ -9,6 +9,7 @@ import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { formatLocalData, formatMount } from '../../../swarm/nodes/impact/local-data.ts';
+import type { HostNames } from '../../../swarm/nodes/node-reference.ts';
 import { type DataHome, findHomeNode } from '../../../swarm/services/data/inventory/homes.ts';
 import { toCachedImpactService } from '../../../swarm/services/impact-state.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
@@ -83,6 +84,7 @@ const suggestReplicaReturn = (
 
 /** Brings the service back to the nodes with its data, if they are still there. */
 const suggestWayBack = (
+  hosts: HostNames,
   cluster: Cluster,
   service: CachedService,
   homes: readonly DataHome[],
@@ -107,7 +109,7 @@ const suggestWayBack = (
   const inactive = targets.filter(({ availability }) => availability !== 'ACTIVE');
   const activation =
     inactive.length > 0 ? [skep.setAvailability('ACTIVE', listNodeReferences(cluster, inactive))] : [];
-  const command = chain(...activation, planReturn(cluster, service, tasks, targets));
+  const command = chain(...activation, planReturn(hosts, cluster, service, tasks, targets));
   const down = targets.filter(({ status }) => status.state !== 'READY').map(({ hostname }) => hostname);
   if (down.length > 0)
     return nextStep(
@@ -136,6 +138,7 @@ const listJointVolumes = (
 };
 
 export const detectDataProblems = (
+  hosts: HostNames,
   cluster: Cluster,
   service: CachedService | null,
   homes: readonly DataHome[],
@@ -177,7 +180,7 @@ export const detectDataProblems = (
       summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
       cause: `${isPast ? 'according to its earlier tasks, ' : ''}${change}. What it ${isPlaced ? 'writes now' : 'wrote'} stays on ${isScattered ? 'the new nodes' : places}${writers}`,
-      next: suggestWayBack(cluster, service, homes, tasks, replacedHostIds),
+      next: suggestWayBack(hosts, cluster, service, homes, tasks, replacedHostIds),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: mutationStep(
         writers

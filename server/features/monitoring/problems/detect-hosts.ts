@@ -32,6 +32,7 @@ const maxClockSkewMs = 2_000;
 const detectFullMemory = (
   base: Pick<DetectedProblem, 'clusterId' | 'subject'>,
   usage: HostUsage,
+  nodeId: string | undefined,
 ): DetectedProblem[] => {
   const { name } = base.subject;
   const { memoryUsedBytes: used, memoryTotalBytes: total } = usage;
@@ -47,7 +48,8 @@ const detectFullMemory = (
       // The threshold is reported instead of the exact value, so that the problem does not change with
       // every reading.
       cause: `more than ${Math.floor(100 * (ratio >= fullRatio ? fullRatio : nearlyFullRatio))} % of it is in use`,
-      next: viewStep('See what uses it', skep.listNodeTasks(name)),
+      // The name of a host can be the hostname of another node.
+      next: viewStep('See what uses it', skep.listNodeTasks(nodeId ?? name)),
       graceMs: warningGraceMs,
     },
   ];
@@ -219,6 +221,6 @@ export const detectHostProblems = (
   return [
     ...detectClockSkew(baseWithoutTopic, clockAheadMs),
     ...detectUnreadableDisk(baseWithoutTopic, unreadableDisk),
-    ...(usage ? detectFullMemory(baseWithoutTopic, usage) : []),
+    ...(usage ? detectFullMemory(baseWithoutTopic, usage, host.membership?.nodeId) : []),
   ];
 };

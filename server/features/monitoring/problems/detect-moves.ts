@@ -12,6 +12,8 @@ import {
 } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
+import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
+import { findNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import type { MovedService } from '../../storage/move/plan.ts';
 import { formatRemovalOnHost } from '../../storage/move/removal-command.ts';
@@ -25,7 +27,12 @@ import {
 import { listStrayData } from '../../storage/move/stray-data.ts';
 import type { DetectedProblem, ProblemKind } from './problem.ts';
 
-type MoveSources = { moves: Pick<MoveStore, 'list'>; dataTracker: DataTracker };
+type MoveSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
+  moves: Pick<MoveStore, 'list'>;
+  dataTracker: DataTracker;
+};
+/** `toReference` names a node of the move in a command. */
+type NamedMove = MoveRecord & { toReference(node: MoveRecord['target']): string };
 type Description = Pick<DetectedProblem, 'severity' | 'what' | 'cause' | 'next' | 'alternative'>;
 
 /** A service shows these between the steps of its move. */
@@ -61,10 +68,14 @@ const describeRestored = ({ source, target, services }: MoveRecord, name: string
   ),
 });
 
-const suggestAccepting = ({ clusterId, target }: MoveRecord, name: string, condition: string): NextStep =>
+const suggestAccepting = (
+  { clusterId, target, toReference }: NamedMove,
+  name: string,
+  condition: string,
+): NextStep =>
   mutationStep(
     `${condition}, accept the copy. Skep then starts ${name} on ${target.hostname}`,
-    skep.acceptMove(name, { to: target.hostname }, { to: target.nodeId }),
+    skep.acceptMove(name, { to: toReference(target) }, { to: target.nodeId }),
     clusterId,
   );
 
@@ -74,7 +85,7 @@ const suggestRemovingCopy = ({ target, volumes }: MoveRecord, condition: string)
     volumes.map(({ name }) => formatRemovalOnHost([name])).join('; '),
   );
 
-const describeRetainedCopy = (move: MoveRecord, name: string): Description => {
+const describeRetainedCopy = (move: NamedMove, name: string): Description => {
   const { source, target, sourceDoubt } = move;
   const isVerified = isCopyVerified(move);
   const copy = isVerified ? `is complete up to the stop of ${name}` : 'may be incomplete';
@@ -106,7 +117,7 @@ const describeRetainedCopy = (move: MoveRecord, name: string): Description => {
   };
 };
 
-const describePartialCopy = (move: MoveRecord, name: string): Description => {
+const describePartialCopy = (move: NamedMove, name: string): Description => {
   const { target, source, volumes, isCopyUsed, obstacle } = move;
   const names = volumes.map((volume) => volume.name);
   const what = `${target.hostname} may have an unfinished copy of the data of ${name}`;
@@ -137,11 +148,11 @@ const describePartialCopy = (move: MoveRecord, name: string): Description => {
   };
 };
 
-const describeLostVolumes = (move: MoveRecord, name: string): Description => {
+const describeLostVolumes = (move: NamedMove, name: string): Description => {
   const { source, target, services, lostVolumes } = move;
   const [lost, { hostname }] = [formatNames(lostVolumes), getHome(move)];
   const commands = services.flatMap((service) => [
-    skep.pinService(service.name, [hostname]),
+    skep.pinService(service.name, [move.toReference(getHome(move))]),
     ...(service.replicas > 0 ? [skep.scaleService(service.name, service.replicas)] : []),
   ]);
   const hasFullCopy = hasPartialCopy(move) && isCopyVerified(move);
@@ -163,7 +174,7 @@ const describeLostVolumes = (move: MoveRecord, name: string): Description => {
   };
 };
 
-const describeUnfinished = (move: MoveRecord, name: string): Description => {
+const describeUnfinished = (move: NamedMove, name: string): Description => {
   const { phase, source, target, pending, obstacle } = move;
   if (move.isRestored) return describeRestored(move, name);
   if (move.lostVolumes.length > 0) return describeLostVolumes(move, name);
@@ -194,7 +205,7 @@ const toFinding = (
   ...description,
 });
 
-const detectMove = ({ dataTracker }: MoveSources, move: MoveRecord, isOpen: boolean): DetectedProblem[] => {
+const detectMove = ({ dataTracker }: MoveSources, move: NamedMove, isOpen: boolean): DetectedProblem[] => {
   const { services, pending, isAccepted, obstacle } = move;
   if (isOpen || (isAccepted && obstacle === null && pending.includes('SERVICES')))
     return services
@@ -232,7 +243,7 @@ const awaitsPausedNode = ({ next }: DetectedProblem, { source, target, pending }
   );
 };
 
-const refineForMove = (finding: DetectedProblem, move: MoveRecord, isOpen: boolean): DetectedProblem[] => {
+const refineForMove = (finding: DetectedProblem, move: NamedMove, isOpen: boolean): DetectedProblem[] => {
   const { kind, clusterId, subject, severity } = finding;
   if (clusterId !== move.clusterId) return [finding];
   const isMoved = move.pending.includes('SERVICES') && move.services.some(({ id }) => id === subject.id);
@@ -250,7 +261,11 @@ export const addMoveFindings = (
   operations: readonly Operation[],
   findings: DetectedProblem[],
 ): DetectedProblem[] =>
-  sources.moves.list().reduce((all, move) => {
+  sources.moves.list().reduce((all, record) => {
+    const move: NamedMove = {
+      ...record,
+      toReference: ({ nodeId: id, hostname }) => findNodeReference(sources, { id, hostname }),
+    };
     const isOpen = operations.some(({ id }) => id === move.operationId);
     return [
       ...all.flatMap((finding) => refineForMove(finding, move, isOpen)),

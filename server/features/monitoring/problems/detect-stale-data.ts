@@ -28,7 +28,7 @@ const listPlaces = (records: readonly DataRecord[]): string =>
   formatNames([...new Set(records.map(formatLocalData))], 3);
 
 const detectForService = (
-  { state, dataTracker }: Sources,
+  { state, dataTracker, hosts }: Sources,
   cluster: Cluster,
   service: CachedService,
   staleCopies: readonly DataRecord[],
@@ -50,7 +50,7 @@ const detectForService = (
   // A service that also runs on other nodes has data of its own there, and only has to leave this one.
   const nodeIds = [first.nodeId, ...(service.mode === 'GLOBAL' ? [] : targets.map((node) => node.id))];
   const canReturn = service.replicas === 1 || places.every(({ nodeId }) => nodeIds.includes(nodeId));
-  const way = targets.length === 1 && canReturn ? planReturn(cluster, service, tasks, targets) : null;
+  const way = targets.length === 1 && canReturn ? planReturn(hosts, cluster, service, tasks, targets) : null;
   const reminder = formatFileReminder(service, targets);
   const down = targets.find(({ status }) => status.state !== 'READY');
   const returnText = down

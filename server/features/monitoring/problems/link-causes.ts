@@ -7,6 +7,7 @@ import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
+import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import {
   findHostAccessPermission,
   type HostAccessSources,
@@ -118,7 +119,8 @@ export const linkCauses = (
       '';
     const operation = service || outageId ? inMaintenance.get(awaitedId) : undefined;
     const hostname = cluster.nodes.get(awaitedId)?.hostname ?? awaitedId;
-    const awaited = operation && { id: awaitedId, hostname, operation };
+    const node = { id: awaitedId, hostname };
+    const awaited = operation && { ...node, reference: toNodeReference(node, cluster.nodes), operation };
     const pinned =
       awaited && service && isPlanned && kind === 'TASKS_MISSING' && explainPinnedStop(service, awaited);
     const waiting = awaited && { next: suggestWaiting(awaited), ...pinned };

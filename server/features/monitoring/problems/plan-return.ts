@@ -5,7 +5,7 @@ import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
-import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
+import { type HostNames, toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { listOccupiedNodeIds } from '../../../swarm/services/data/pins/data-places.ts';
 import { toPinnableHosts } from '../../../swarm/services/data/pins/offer.ts';
 import { listConflictingConstraints, listLastingConflicts } from '../../../swarm/services/data/pins/rules.ts';
@@ -22,6 +22,7 @@ export const formatFileReminder = (service: CachedService, targets: readonly Nod
 };
 
 const returnByPin = (
+  hosts: HostNames,
   cluster: Cluster,
   service: CachedService,
   tasks: readonly Task[],
@@ -35,7 +36,7 @@ const returnByPin = (
   const sharesNode = targets.length > 1 && listOccupiedNodeIds({ tasks: running }).length < running.length;
   return chain(
     ...(conflicts.length > 0 ? [skep.updateService(service.name, { 'constraint-rm': conflicts })] : []),
-    skep.pinService(service.name, listNodeReferences(cluster, targets).sort()),
+    skep.pinService(service.name, targets.map((node) => toNodeReference(node, cluster.nodes, hosts)).sort()),
     ...(sharesNode ? [skep.forceUpdate(service.name)] : []),
   );
 };
@@ -63,6 +64,7 @@ const returnByConstraint = (
 };
 
 export const planReturn = (
+  hosts: HostNames,
   cluster: Cluster,
   service: CachedService,
   tasks: readonly Task[],
@@ -73,6 +75,6 @@ export const planReturn = (
   const constraints = service.constraints.filter((text) => !conflicts.includes(text));
   const nodeIds = targets.map(({ id }) => id);
   return toPinnableHosts(cluster, { service: { ...service, constraints }, tasks }, nodeIds)
-    ? returnByPin(cluster, service, tasks, targets)
+    ? returnByPin(hosts, cluster, service, tasks, targets)
     : returnByConstraint(cluster, service, targets);
 };

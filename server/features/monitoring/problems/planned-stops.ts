@@ -10,7 +10,7 @@ import { getMaintenancePlan } from '../../machines/maintenance/plan.ts';
 import type { DetectedProblem } from './problem.ts';
 
 /** A node, and the operation that works on it. */
-type AwaitedNode = { id: string; hostname: string; operation: Operation };
+type AwaitedNode = { id: string; hostname: string; reference: string; operation: Operation };
 
 /** The usual advice for a waiting task is to activate its node, which would interrupt the work on it. */
 export const suggestWaiting = ({ hostname, operation: { id, traits } }: AwaitedNode): NextStep =>
@@ -19,7 +19,7 @@ export const suggestWaiting = ({ hostname, operation: { id, traits } }: AwaitedN
     : viewStep(`Wait until ${hostname} is decommissioned`, skep.waitForOperation(id));
 
 /** @returns null unless the maintenance waits for a user. */
-export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): NextStep | null => {
+export const suggestContinuing = ({ id, hostname, reference, operation }: AwaitedNode): NextStep | null => {
   const plan = getMaintenancePlan(operation);
   if (!plan) return null;
   const { proceed, works } = plan;
@@ -33,7 +33,7 @@ export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): Nex
   if (work.command && work.command.state !== 'SUCCEEDED')
     return viewStep(`See the state of the command for ${hostname}`, skep.showMaintenance());
   if (proceed === 'GO_AHEAD')
-    return viewStep(`Update ${hostname}, then continue the maintenance`, skep.proceedMaintenance(hostname));
+    return viewStep(`Update ${hostname}, then continue the maintenance`, skep.proceedMaintenance(reference));
   if (work.command || (proceed !== 'RESTART' && proceed !== 'REBOOT')) return null;
   const text = `Update and restart ${hostname}; the maintenance then continues by itself`;
   return viewStep(text, skep.showMaintenance());

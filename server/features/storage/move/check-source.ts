@@ -11,6 +11,7 @@ import {
   formatLocalData,
   type HostResources,
 } from '../../../swarm/nodes/impact/local-data.ts';
+import { findNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { readFolderStates } from '../../../swarm/services/data/check-copy.ts';
 import { listManualCopySteps } from '../../../swarm/services/data/manual-copy.ts';
 import { assertNoAnonymousData, findAnonymousData, toAnonymousVolumes } from './anonymous-data.ts';
@@ -128,7 +129,11 @@ export const checkSource = async (
         services: group,
         data: distinct,
         sourceHostname: node.hostname,
-        target: target && { hostname: target.hostname, address: target.status.address },
+        target: target && {
+          hostname: target.hostname,
+          reference: findNodeReference(deps, target),
+          address: target.status.address,
+        },
         needsOverride: visible !== null && visible.size < paths.length,
       }),
     );

@@ -14,6 +14,7 @@ import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { createObstacleFinder } from '../../../swarm/nodes/impact/obstacles.ts';
+import { findNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { listManualCopySteps } from '../../../swarm/services/data/manual-copy.ts';
 import { formatConstraints, listConflictingConstraints } from '../../../swarm/services/data/pins/rules.ts';
 import { computeCapacities, findRefusals, type PlacedTask } from '../../../swarm/tasks/placement.ts';
@@ -164,7 +165,7 @@ const checkHost = async (
       detail: isStale ? `has a stale copy of the volume ${taken}` : `already has a volume ${taken}`,
       step: nextStep(
         `If you do not need what is in ${taken} on ${node.hostname}, ${isRemovable ? 'remove it' : 'run there'}`,
-        isRemovable ? skep.removeVolume(taken, node.hostname) : formatRemovalOnHost([taken]),
+        isRemovable ? skep.removeVolume(taken, findNodeReference(deps, node)) : formatRemovalOnHost([taken]),
       ),
     };
   }
@@ -199,13 +200,17 @@ export const listTargetsWithoutAccess = (
   return eligible.some(allowsVolumes) ? [] : eligible.slice(0, maxListedMisfits);
 };
 
-const listSparseCopySteps = ({ group, source }: TargetQuery, node: NodeObservation): NextStep[] => [
+const listSparseCopySteps = (
+  reference: string,
+  { group, source }: TargetQuery,
+  node: NodeObservation,
+): NextStep[] => [
   nextStep('If the data has sparse files, the following steps keep their holes, and so need less space'),
   ...listManualCopySteps({
     services: group,
     data: source.volumes.map(({ name }) => ({ kind: 'VOLUME', source: name })),
     sourceHostname: source.node.hostname,
-    target: { hostname: node.hostname, address: node.status.address },
+    target: { hostname: node.hostname, reference, address: node.status.address },
   }),
 ];
 
@@ -248,7 +253,7 @@ export const checkTarget = async (
     deps,
     `${query.group[0].name} cannot move to ${node.hostname}`,
     [result],
-    result.lacksDisk ? listSparseCopySteps(query, node) : [],
+    result.lacksDisk ? listSparseCopySteps(findNodeReference(deps, node), query, node) : [],
   );
 };
 
@@ -284,7 +289,11 @@ export const proposeTarget = async (
     .map(({ node }) =>
       nextStep(
         `If ${name} has sparse files, see how to copy them by hand`,
-        skep.moveService(name, { to: node.hostname, 'replace-constraints': isTied, 'dry-run': true }),
+        skep.moveService(name, {
+          to: findNodeReference(deps, node),
+          'replace-constraints': isTied,
+          'dry-run': true,
+        }),
       ),
     );
   throw createNoTarget(

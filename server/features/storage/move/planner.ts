@@ -6,6 +6,7 @@ import { skep } from '../../../platform/steps/skep.ts';
 import { checkManagerAccess } from '../../../swarm/clusters/object-rules/access-refusal.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
+import { type HostNames, toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { requireNodes } from '../../../swarm/nodes/plan.ts';
 import { toPinAccessRequest } from '../../../swarm/services/data/pins/write-spec.ts';
 import { assertNoAnonymousData } from './anonymous-data.ts';
@@ -47,12 +48,13 @@ const toMoveNode = ({ node, host }: { node: NodeObservation; host: { id: string 
 });
 
 const findSourceNode = (
+  hosts: HostNames,
   view: ClusterView,
   member: Member,
   target: NodeObservation | null,
 ): NodeObservation => {
   const { name, spec, nodeIds, homes } = member;
-  const pin = skep.pinService(name, [target?.hostname ?? 'NODE']);
+  const pin = skep.pinService(name, [target ? toNodeReference(target, view.nodes, hosts) : 'NODE']);
   const step = (target ? mutationStep : nextStep)('To run it on a certain node, pin it', pin);
   if (!spec.mounts.some(({ holdsData }) => holdsData))
     throw createNotMovable(member, member, 'has no named volume with data to copy', step);
@@ -86,7 +88,7 @@ const planMove = async (
     const used = nodes.filter(({ id }) => requested.nodeIds.includes(id));
     assertNoAnonymousData([requested], await deps.dataTracker.readAnonymousData(clusterId, used));
   }
-  const node = findSourceNode(view, requested, requestedNode);
+  const node = findSourceNode(deps.hosts, view, requested, requestedNode);
   const readResources = async (members: readonly Member[]) => {
     const specs = members.map(({ spec }) => spec);
     return (await deps.workload.readResources({ nodes: [node], tasks: [] }, specs)).get(node.id);

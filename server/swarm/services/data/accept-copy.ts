@@ -11,6 +11,7 @@ import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-
 import { skep } from '../../../platform/steps/skep.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { suggestKeepingWithData } from '../../nodes/impact/remedies.ts';
+import { toNodeReference } from '../../nodes/node-reference.ts';
 import { matchesAllConstraints } from '../../tasks/constraints.ts';
 import { hasNotEnded } from '../../tasks/tasks.ts';
 import type { ServicesDeps } from '../deps.ts';
@@ -30,7 +31,7 @@ const refuse = (code: Failure['code'], title: string, step: NextStep): Failure =
  * The copy also counts for the other services that use the same data.
  * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE
  */
-export const planCopy = ({ dataTracker }: AcceptDeps, request: Request): DataCopy => {
+export const planCopy = ({ clusters, dataTracker }: AcceptDeps, request: Request): DataCopy => {
   const { clusterId, serviceId, name, to, from } = request;
   const allHomes = dataTracker.listHomes(clusterId);
   const homes = (allHomes.get(serviceId) ?? []).filter(({ isShared, isExempt }) => !isShared && !isExempt);
@@ -56,7 +57,13 @@ export const planCopy = ({ dataTracker }: AcceptDeps, request: Request): DataCop
       `${name} has data on ${places}`,
       nextStep(
         'Name the node that you copied from',
-        skep.acceptMove(name, { from: 'NODE', to: to.hostname }),
+        skep.acceptMove(name, {
+          from: 'NODE',
+          to: toNodeReference(
+            { id: to.nodeId, hostname: to.hostname },
+            clusters.find(clusterId)?.nodes ?? [],
+          ),
+        }),
       ),
     );
   const { nodeId, hostname, hostId } = first;

@@ -11,13 +11,15 @@ import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { serviceSubject, withMessage } from '../../../platform/finding.ts';
 import { formatNextStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
+import type { ClusterDeps } from '../../clusters/deps.ts';
 import { formatLocalData, formatMount } from '../../nodes/impact/local-data.ts';
 import { type ResourceDeps, readNodeResources } from '../../nodes/impact/read-resources.ts';
+import { findNodeReference } from '../../nodes/node-reference.ts';
 import type { CompletedMove, DataLocation } from './inventory/stale-copies.ts';
 import type { DataTracker } from './inventory/tracker.ts';
 import { listManualCopySteps } from './manual-copy.ts';
 
-type Deps = ResourceDeps & { dataTracker: DataTracker };
+type Deps = ResourceDeps & Pick<ClusterDeps, 'clusters'> & { dataTracker: DataTracker };
 export type DataCopy = Pick<CompletedMove, 'from' | 'to' | 'data'>;
 type Item = DataCopy['data'][number];
 
@@ -53,17 +55,18 @@ const describeSizeMismatch = (sourceBytes: number | null | undefined, bytes: num
     : null;
 };
 
-const createMissingFailure = ({ from, to }: DataCopy, item: Item): Failure => {
+const createMissingFailure = (deps: Deps, { from, to }: DataCopy, item: Item): Failure => {
+  const reference = findNodeReference(deps, { id: to.nodeId, hostname: to.hostname });
   const title = `${to.hostname} has no ${formatMount(item)}`;
   const service = { name: item.serviceName, replicas: 0 };
   const nextSteps =
     item.kind === 'VOLUME'
-      ? [nextStep('Let Skep copy it', skep.moveService(service.name, { to: to.hostname }))]
+      ? [nextStep('Let Skep copy it', skep.moveService(service.name, { to: reference }))]
       : listManualCopySteps({
           services: [service],
           data: [item],
           sourceHostname: from.hostname,
-          target: { ...to, address: null },
+          target: { ...to, reference, address: null },
         });
   return new Failure('NOT_FOUND', title, nextSteps.map(formatNextStep).join('. '), { title, nextSteps });
 };
@@ -90,7 +93,7 @@ export const checkCopy = async (deps: Deps, copy: DataCopy, isInUse: boolean): P
     const [sourceBytes, bytes] = [sourceSizes?.get(source), sizes?.get(source)];
     const isMissing =
       kind === 'BIND' ? folders.get(source) === 'MISSING' : sizes && bytes === undefined && sourceBytes !== 0;
-    if (isMissing) throw createMissingFailure(copy, item);
+    if (isMissing) throw createMissingFailure(deps, copy, item);
     // A task that runs on the folder shows that it exists.
     const isUnconfirmed = kind === 'BIND' && !folders.has(source) && !isInUse;
     const objection = deps.dataTracker.findStaleCopy(to.nodeId, source)

@@ -18,8 +18,8 @@ type ManualCopy = {
   /** All their volumes and folders on the source, because the copy is accepted as a whole. */
   data: readonly Mount[];
   sourceHostname: string;
-  /** Without a target, the commands have placeholders. */
-  target: { hostname: string; address: string | null } | null;
+  /** Without a target, the commands have placeholders. `reference` names it in commands. */
+  target: { hostname: string; reference: string; address: string | null } | null;
   /** Whether the target's agent cannot see a folder, so that only the comparison by tar confirms the copy. */
   needsOverride?: boolean;
 };
@@ -50,15 +50,16 @@ export const listManualCopySteps = ({
   needsOverride,
 }: ManualCopy): NextStep[] => {
   const targetName = target?.hostname ?? 'NODE';
+  const reference = target?.reference ?? 'NODE';
   const running = services.filter(({ replicas }) => replicas > 0);
-  const accept = skep.acceptMove(services[0]?.name ?? 'SERVICE', { to: targetName });
+  const accept = skep.acceptMove(services[0]?.name ?? 'SERVICE', { to: reference });
   const tied = services.filter(({ hostConstraints = [] }) => hostConstraints.length > 0);
   const commands = [
     needsOverride ? withFlags(accept, "--override local-data --reason 'compared with tar'") : accept,
     ...tied.map(({ name, hostConstraints }) =>
       skep.updateService(name, { 'constraint-rm': hostConstraints }),
     ),
-    ...services.map(({ name }) => skep.pinService(name, [targetName])),
+    ...services.map(({ name }) => skep.pinService(name, [reference])),
     ...(running.length > 0 ? [skep.scaleServices(running)] : []),
   ];
   const stop = skep.scaleServices(running.map(({ name }) => ({ name, replicas: 0 })));

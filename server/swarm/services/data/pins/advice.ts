@@ -6,6 +6,7 @@ import type { Cluster } from '../../../clusters/cluster.ts';
 import { suggestKeepingWithData } from '../../../nodes/impact/remedies.ts';
 import { toImpactService } from '../../../nodes/impact/state.ts';
 import { type DataAdvice, toPinAdvice } from '../../../nodes/impact/warnings.ts';
+import type { HostNames } from '../../../nodes/node-reference.ts';
 import type { ServiceRead } from '../../read.ts';
 import { isRecordOf } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
@@ -19,13 +20,14 @@ import { toPinCandidate } from './rules.ts';
  * @returns null if a pin would be refused, or would not bring each replica to its data.
  */
 export const advisePin = (
-  dataTracker: DataTracker,
+  deps: { dataTracker: DataTracker; hosts: HostNames },
   cluster: Cluster,
   { read, spec }: { read: ServiceRead | null; spec: Json },
   nodeIds: readonly string[],
 ): DataAdvice | null => {
+  const { dataTracker } = deps;
   const { name } = toImpactService('', spec);
-  const hosts = toPinnableHosts(cluster, toPinCandidate(spec), nodeIds);
+  const hosts = toPinnableHosts(cluster, toPinCandidate(spec), nodeIds, deps.hosts);
   const isPinnableNow = read
     ? toPinnableHosts(cluster, read, nodeIds) !== null
     : dataTracker.listInCluster(cluster.id).some((record) => isRecordOf(name, record));

@@ -1,7 +1,7 @@
 // Decides whether a hint may offer a pin, which `pinService` must then accept.
 import { followsPin } from '../../../../../shared/service-pins.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
-import { toNodeReference } from '../../../nodes/node-reference.ts';
+import { type HostNames, toNodeReference } from '../../../nodes/node-reference.ts';
 import type { SwarmState } from '../../state.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import { isHome, isLocal } from '../locate-data.ts';
@@ -9,16 +9,20 @@ import { locateCachedData } from '../service-data.ts';
 import { listOccupiedNodeIds } from './data-places.ts';
 import { findPinObstacle, type PinCandidate } from './rules.ts';
 
-/** @returns the names of the nodes for the command, or null if a pin to them would be refused. */
+/**
+ * @param hosts can be left out if only the refusal matters.
+ * @returns the names of the nodes for the command, or null if a pin to them would be refused.
+ */
 export const toPinnableHosts = (
   cluster: Cluster,
   candidate: PinCandidate,
   nodeIds: readonly string[],
+  hosts?: HostNames,
 ): string[] | null => {
   const ids = [...new Set(nodeIds)];
   const nodes = ids.flatMap((id) => cluster.nodes.get(id) ?? []);
   if (nodes.length === 0 || nodes.length < ids.length || findPinObstacle(candidate, nodes)) return null;
-  return nodes.map((node) => toNodeReference(node, cluster.nodes)).sort();
+  return nodes.map((node) => toNodeReference(node, cluster.nodes, hosts)).sort();
 };
 
 /**
@@ -27,7 +31,7 @@ export const toPinnableHosts = (
  * @param nodeIds default to the nodes with its data.
  */
 export const findPinHosts = (
-  { state, dataTracker }: { state: SwarmState; dataTracker: DataTracker },
+  { state, dataTracker, hosts }: { state: SwarmState; dataTracker: DataTracker; hosts?: HostNames },
   cluster: Cluster,
   serviceId: string,
   nodeIds?: readonly string[],
@@ -41,5 +45,5 @@ export const findPinHosts = (
     ...listOccupiedNodeIds({ tasks: [...tasks] }),
     ...homes.map(({ nodeId }) => nodeId),
   ];
-  return toPinnableHosts(cluster, { service, tasks }, ids);
+  return toPinnableHosts(cluster, { service, tasks }, ids, hosts);
 };

@@ -36,9 +36,11 @@ const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)];
 export const formatData = (data: readonly LocalData[]): string =>
   formatNames(unique(data.map(formatLocalData)), 3);
 const toReferences = (
+  { hosts }: PinDeps,
   { nodes }: Cluster,
   data: readonly Pick<LocalData, 'nodeId' | 'hostname'>[],
-): string[] => unique(data.map(({ nodeId, hostname }) => toNodeReference({ id: nodeId, hostname }, nodes)));
+): string[] =>
+  unique(data.map(({ nodeId, hostname }) => toNodeReference({ id: nodeId, hostname }, nodes, hosts)));
 
 const listNodeIds = (data: readonly LocalData[]): string[] => unique(data.map(({ nodeId }) => nodeId));
 
@@ -70,8 +72,8 @@ export const chooseHostIds = (deps: PinDeps, { cluster, name, read }: PinSubject
   if (leftBehind.length > 0)
     throw refusePin(
       `${name} has moved away from the ${formatData(leftBehind)}, so Skep cannot tell which data it needs`,
-      mutationStep('Move it back to that data', skep.pinService(name, toReferences(cluster, places))),
-      mutationStep('Keep it where it is now', skep.pinService(name, toReferences(cluster, current))),
+      mutationStep('Move it back to that data', skep.pinService(name, toReferences(deps, cluster, places))),
+      mutationStep('Keep it where it is now', skep.pinService(name, toReferences(deps, cluster, current))),
     );
   const stored = deps.pins.find(cluster.id, name)?.hostIds ?? [];
   const storedNodeIds = listNodeIdsOfHosts(deps.hosts, stored);
@@ -96,6 +98,7 @@ export const chooseHostIds = (deps: PinDeps, { cluster, name, read }: PinSubject
           suggestPinToRestoredData('Restore the data on another host, then name that host', name, {
             sourceNodeIds: listNodeIds(places.filter(({ nodeId }) => !cluster.nodes.has(nodeId))),
             otherHosts: toReferences(
+              deps,
               cluster,
               places.filter(({ nodeId }) => cluster.nodes.has(nodeId)),
             ),
@@ -139,6 +142,7 @@ export const listLostNodeIds = ({ dataTracker }: PinDeps, { cluster, name, read 
 
 /** Returns null unless each node that the pin leaves out is matched by a new one. */
 const suggestAcceptingCopies = (
+  deps: PinDeps,
   { cluster, name, read }: PinSubject,
   nodeIds: readonly string[],
   { places, missed }: { places: readonly DataPlace[]; missed: readonly DataPlace[] },
@@ -146,7 +150,7 @@ const suggestAcceptingCopies = (
   const hasData = (id: string): boolean =>
     places.some(({ nodeId, move }) => [nodeId, move?.nodeId].includes(id));
   const toReference = (id: string): string =>
-    toNodeReference({ id, hostname: cluster.nodes.get(id)?.hostname ?? id }, cluster.nodes);
+    toNodeReference({ id, hostname: cluster.nodes.get(id)?.hostname ?? id }, cluster.nodes, deps.hosts);
   const sourceNodeIds = listNodeIds(missed);
   const targets = nodeIds.filter((id) => !hasData(id)).map(toReference);
   if (!read || targets.length === 0 || targets.length !== sourceNodeIds.length) return null;
@@ -177,7 +181,8 @@ const checkData = (
   const newer = earlier.map((place): DataPlace => ({ ...place, ...place.move }));
   const isReachable = places.length > 0 && places.every(({ nodeId }) => cluster.nodes.has(nodeId));
   const inUse = stale.find(({ nodeId }) => places.some(({ move }) => move?.nodeId === nodeId));
-  const acceptance = stale.length > 0 ? null : suggestAcceptingCopies(subject, nodeIds, { places, missed });
+  const acceptance =
+    stale.length > 0 ? null : suggestAcceptingCopies(deps, subject, nodeIds, { places, missed });
   const nextSteps = [
     ...(inUse
       ? [
@@ -190,7 +195,7 @@ const checkData = (
     isReachable
       ? mutationStep(
           'Pin it to the hosts with its data',
-          skep.pinService(name, toReferences(cluster, places)),
+          skep.pinService(name, toReferences(deps, cluster, places)),
         )
       : nextStep('Restore its data on that host first'),
     ...(acceptance ? [acceptance] : []),

@@ -7,6 +7,7 @@ import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import type { StorageMount } from '../../../nodes/impact/local-data.ts';
 import type { FindPinHosts, ImpactService } from '../../../nodes/impact/state.ts';
 import type { DataAdvice } from '../../../nodes/impact/warnings.ts';
+import type { HostNames } from '../../../nodes/node-reference.ts';
 import { matchesAllConstraints } from '../../../tasks/constraints.ts';
 import { hasNotEnded, isActiveJobTask, isEnding, type Task } from '../../../tasks/tasks.ts';
 import { toCachedImpactService } from '../../impact-state.ts';
@@ -17,7 +18,7 @@ import { findPinHosts } from '../pins/offer.ts';
 import { listCachedMounts } from '../service-data.ts';
 import { adviseWaitingService, listMissedData } from './waiting-tasks.ts';
 
-export type EmptyStartDeps = { state: SwarmState; dataTracker: DataTracker };
+export type EmptyStartDeps = { state: SwarmState; dataTracker: DataTracker; hosts: HostNames };
 
 type NewMachine = {
   hostId: string;
@@ -122,7 +123,7 @@ const findEmptyStart = (
  * @returns null if the services of the cluster have not been read.
  */
 export const createEmptyStartFinder = (
-  { state, dataTracker }: EmptyStartDeps,
+  { state, dataTracker, hosts }: EmptyStartDeps,
   cluster: Cluster,
 ): ((machine: NewMachine) => EmptyStart[]) | null => {
   if (state.readAt(cluster.id).tasks === null) return null;
@@ -131,7 +132,7 @@ export const createEmptyStartFinder = (
     .filter(({ mounts }) => mounts.length > 0)
     .map((service) => toServiceWithData(service, state.tasks(cluster.id, service.id)))
     .filter(({ mounts }) => mounts.length > 0);
-  const findHosts: FindPinHosts = (id) => findPinHosts({ state, dataTracker }, cluster, id);
+  const findHosts: FindPinHosts = (id) => findPinHosts({ state, dataTracker, hosts }, cluster, id);
   return (machine) => {
     const eligible = services.filter(({ spec }) => matchesAllConstraints(spec.constraints, machine.node));
     if (eligible.length === 0) return [];

@@ -22,7 +22,7 @@ import { analyzeChange } from '../../../nodes/impact/impact.ts';
 import { formatLocalData } from '../../../nodes/impact/local-data.ts';
 import { type ImpactService, isGlobal, toImpactService } from '../../../nodes/impact/state.ts';
 import { type DataAdvice, warnAboutLocalData } from '../../../nodes/impact/warnings.ts';
-import { toNodeReference } from '../../../nodes/node-reference.ts';
+import { type HostNames, toNodeReference } from '../../../nodes/node-reference.ts';
 import type { WorkloadReader } from '../../../nodes/workload.ts';
 import { matchesAllConstraints } from '../../../tasks/constraints.ts';
 import { getCachedImpactState, toImpactTasks } from '../../impact-state.ts';
@@ -48,6 +48,7 @@ import {
 import { findSourceAt, warnAboutMountChanges } from './unmount-warnings.ts';
 
 export type LocalDataDeps = {
+  hosts: HostNames;
   state: SwarmState;
   workload: Pick<WorkloadReader, 'readResources'>;
   dataTracker: DataTracker;
@@ -118,7 +119,7 @@ const adviseMove = (
 };
 
 const warnAboutReplacements = async (
-  { state, workload, dataTracker }: LocalDataDeps,
+  { state, workload, dataTracker, hosts }: LocalDataDeps,
   cluster: Cluster,
   changes: readonly ServiceChange[],
   formatAdvice: FormatAdvice,
@@ -170,7 +171,7 @@ const warnAboutReplacements = async (
       const nodeIds = listOccupiedNodeIds(update.read);
       const fitsPin = nodeIds.length === 1 || nodeIds.length === getReplicas(update.spec);
       return (
-        (fitsPin ? advisePin(dataTracker, cluster, update, nodeIds) : null) ??
+        (fitsPin ? advisePin({ dataTracker, hosts }, cluster, update, nodeIds) : null) ??
         (tasksStopping === 1 ? formatAdvice(`node.hostname==${data.hostname}`, name) : moveDataAdvice)
       );
     },
@@ -215,7 +216,7 @@ export const warnAboutServiceData = async (
 ): Promise<Warning[]> => {
   const stopping = changes.filter((change) => mayReplaceTasks(change) || removesTasks(change));
   const [starts, scaleUps, splitVolumes, unmounts] = await Promise.all([
-    warnAboutStarts(deps.dataTracker, cluster, changes, formatAdvice),
+    warnAboutStarts(deps, cluster, changes, formatAdvice),
     Promise.all(changes.map((change) => warnAboutScaleUp(deps.workload, cluster, change))),
     warnAboutSplitVolumes(deps.workload, cluster, changes),
     Promise.all(changes.map((change) => warnAboutMountChanges(deps, cluster, change))),

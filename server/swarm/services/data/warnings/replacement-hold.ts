@@ -17,6 +17,7 @@ import { chain, withFlags } from '../../../../platform/steps/command.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Availability, NodeObservation } from '../../../clusters/observe/observation.ts';
 import { formatMount } from '../../../nodes/impact/local-data.ts';
+import { toNodeReference } from '../../../nodes/node-reference.ts';
 import { type EmptyStartWarningDeps, suggestRestoringData } from './empty-start-warnings.ts';
 import { createEmptyStartFinder, type EmptyStart } from './empty-starts.ts';
 
@@ -36,7 +37,7 @@ const toSubject = (start: EmptyStart): Subject =>
   );
 
 const toActivation = ({ node, nodes }: Hold): SkepCommand => {
-  const isAmbiguous = nodes.some(({ id, hostname }) => id !== node.id && hostname === node.hostname);
+  const isAmbiguous = toNodeReference(node, nodes) !== node.hostname;
   const isListed = nodes.some(({ id }) => id === node.id);
   return skep.activateNode(isAmbiguous ? (isListed ? node.id : 'NODE') : node.hostname, node.id);
 };

@@ -9,6 +9,7 @@ import type { Cluster } from '../../../clusters/cluster.ts';
 import { createEligibilityTest, isSchedulable } from '../../../nodes/impact/cluster-model.ts';
 import { formatLocalData } from '../../../nodes/impact/local-data.ts';
 import { toImpactService } from '../../../nodes/impact/state.ts';
+import { toNodeReference } from '../../../nodes/node-reference.ts';
 import { hasNotEnded } from '../../../tasks/tasks.ts';
 import { isOfMount } from '../inventory/record.ts';
 import { findCurrentCopy, isFromLaterMove, isStaleCopy, type StaleCopy } from '../inventory/stale-copies.ts';
@@ -75,7 +76,10 @@ export const warnAboutStaleCopies = (
       : nextStep(`Add the constraint node.hostname!=${first.hostname}`);
     const remove = nextStep(
       'If you no longer need the stale copy, remove it',
-      skep.removeVolume(first.source, first.hostname),
+      skep.removeVolume(
+        first.source,
+        toNodeReference({ id: first.nodeId, hostname: first.hostname }, cluster.nodes),
+      ),
     );
     const places = formatNames([...new Set(copies.map(formatLocalData))], 3);
     const serviceId = service.id || name;

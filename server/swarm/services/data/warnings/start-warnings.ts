@@ -13,6 +13,7 @@ import { disposableLabel } from '../../../nodes/impact/local-data.ts';
 import { suggestLabelInSpec } from '../../../nodes/impact/remedies.ts';
 import { isGlobal, toImpactService } from '../../../nodes/impact/state.ts';
 import { type DataAdvice, warnAboutMissedData } from '../../../nodes/impact/warnings.ts';
+import type { HostNames } from '../../../nodes/node-reference.ts';
 import { toImpactTasks } from '../../impact-state.ts';
 import type { ServiceRead } from '../../read.ts';
 import type { DataRecord } from '../inventory/record.ts';
@@ -86,7 +87,7 @@ const adviseOnCopy = (
 };
 
 export const warnAboutStarts = async (
-  dataTracker: DataTracker,
+  { dataTracker, hosts }: { dataTracker: DataTracker; hosts: HostNames },
   cluster: Cluster,
   changes: readonly ServiceChange[],
   formatAdvice: FormatAdvice,
@@ -113,7 +114,7 @@ export const warnAboutStarts = async (
     const nodeIds = [...new Set([...localData, ...starts[0].tasks].flatMap(({ nodeId }) => nodeId ?? []))];
     const fitsPin = nodeIds.length === replicas && nodeIds.every((id) => eligibleIds.has(id));
     const advice =
-      (fitsPin ? advisePin(dataTracker, cluster, { read, spec }, nodeIds) : null) ??
+      (fitsPin ? advisePin({ dataTracker, hosts }, cluster, { read, spec }, nodeIds) : null) ??
       (home && replicas === 1
         ? formatAdvice(`node.hostname==${home.hostname}`, serviceId && service.name)
         : moveDataAdvice);
