@@ -209,7 +209,7 @@ export const createFindingCollector = (
           ...detectCopiedNode(cluster, node, hosts, connectionGraceMs),
           ...detectRejections(sources, cluster, node),
           ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (explanation, isCutOff) => {
-            const withPause = addPauseForPinnedTasks(state, cluster.id, node, explanation, isCutOff);
+            const withPause = addPauseForPinnedTasks(state, cluster, node, explanation, isCutOff);
             return isCutOff ? addCutOffWriters(sources, cluster.id, node, withPause) : withPause;
           }),
         ),

@@ -5,14 +5,16 @@ import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
 import { formatNextStep, mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
+import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { CauseAndSteps } from './detect-nodes.ts';
 
 /** @param isCutOff the engine is known to run, so the pause is the first step. Otherwise the machine may just be off. */
 export const addPauseForPinnedTasks = (
   state: SwarmState,
-  clusterId: string,
+  { id: clusterId, nodes }: Cluster,
   { id, hostname, availability }: NodeObservation,
   explanation: CauseAndSteps,
   isCutOff: boolean,
@@ -31,7 +33,7 @@ export const addPauseForPinnedTasks = (
   if (!isCutOff) {
     const precaution = mutationStep(
       `If only its network has failed, ${risk} when it reconnects. To prevent that, pause ${hostname} until it is back`,
-      skep.setAvailability('PAUSE', [hostname], [id]),
+      skep.setAvailability('PAUSE', [toNodeReference({ id, hostname }, nodes)], [id]),
       clusterId,
     );
     return {
