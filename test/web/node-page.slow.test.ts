@@ -68,7 +68,9 @@ it.skipIf(browserSkipReason)(
     await home.powerOff();
     await system.members.find(({ host }) => host === home)?.agent.end();
     const problem = page.locator('[data-problem=NODE_DOWN]');
-    await problem.getByText(`pause ${home.hostname} until it is back.`).waitFor();
+    await problem
+      .getByText(`pause ${home.hostname} until it is back and its old tasks have stopped.`)
+      .waitFor();
     expect(await problem.innerText()).not.toMatch(/Show command|Began/);
 
     const period = await page

@@ -1,5 +1,5 @@
 // Warns of the pinned tasks on a node that is down. If that node returns without a restart of its engine, Docker starts
-// each replacement there while the old container still runs (2 to 3 seconds on 26.1). A paused node gets no replacement.
+// each replacement there while the old container is still shutting down. A paused node gets no replacement.
 
 import { formatNames } from '../../../../shared/format-names.ts';
 import { followsPin } from '../../../../shared/service-pins.ts';
@@ -32,7 +32,7 @@ export const addPauseForPinnedTasks = (
   )} on the same data`;
   if (!isCutOff) {
     const precaution = mutationStep(
-      `If only its network has failed, ${risk} when it reconnects. To prevent that, pause ${hostname} until it is back`,
+      `If only its network has failed, ${risk} when it reconnects. To prevent that, pause ${hostname} until it is back and its old tasks have stopped`,
       skep.setAvailability('PAUSE', [toNodeReference({ id, hostname }, nodes)], [id]),
       clusterId,
     );

@@ -58,7 +58,7 @@ export const findLostJoinAddress = (host: Host, cluster: Pick<Cluster, 'nodes'> 
 
 /**
  * The node alternates between Down and Ready. Docker replaces its tasks each time, and starts a replacement there
- * while the old container still runs (2 to 3 seconds on 26.1). A paused node gets no replacement.
+ * while the old container is still shutting down. A paused node gets no replacement.
  */
 const openPortStep = (host: Host, port: string, node: ObservedNode | undefined): NextStep => {
   const lost = findLostNodeAddress(host);
