@@ -30,8 +30,8 @@ type Resolved<Filter> = Omit<Omit<Filter, 'machine'>, 'target'> & {
 };
 
 /**
- * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action or safety check or a reversed
- * time range, or BUSY. An unknown id is no error: it matches nothing.
+ * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action or safety check, or BUSY.
+ * An unknown id is no error: it matches nothing.
  */
 export type ResolveAuditFilter = <Filter extends NamedFilter>(
   filter: Filter,
