@@ -258,12 +258,17 @@ test('the server updates an agent only if the host allows it, and the agent reco
   expect(operations.edges[0].node).toEqual({ action: 'updateAgents', reason: 'a new release' });
 });
 
-/** Runs the line until the server has accepted the agent, then stops the agent. */
-const install = async (line: string, host: string): Promise<{ output: string; settings: string }> => {
+/** Runs the line until the server has accepted the agent, and `whileConnected` has ended. Then stops the agent. */
+const install = async (
+  line: string,
+  host: string,
+  whileConnected?: () => Promise<unknown>,
+): Promise<{ output: string; settings: string }> => {
   const shell = paste(line, host);
   await until(() => shell.said().includes('attached to the server'), 'the agent is connected', 30_000).catch(
     (error) => Promise.reject(new Error(shell.said(), { cause: error })),
   );
+  await whileConnected?.();
   shell.stop();
   await shell.ended;
   return { output: shell.said(), settings: readFileSync(join(folder, `${host}.env`), 'utf8') };
@@ -339,9 +344,15 @@ test('a preset widens or narrows what an enrolled host allows, and keeps its ide
   await addHost('preset');
   const readIds = async (): Promise<string[]> => (await hosts()).map(({ id }) => id);
   const ids = await readIds();
+  const readAllowed = async (): Promise<string[]> =>
+    (await server.graphql('{ host(id: "preset") { allow } }')).host.allow;
   const applyPreset = async (preset: string): Promise<string[]> => {
-    await install(await add(`allow: ["${preset}"]`), 'preset');
-    return (await server.graphql('{ host(id: "preset") { allow } }')).host.allow;
+    const before = String(await readAllowed());
+    // The agent sends its report only after it has connected.
+    await install(await add(`allow: ["${preset}"]`), 'preset', () =>
+      until(async () => String(await readAllowed()) !== before, 'the server has the new report'),
+    );
+    return readAllowed();
   };
   expect(await applyPreset('full')).toEqual(expect.arrayContaining(['services:engine', 'RunInTask']));
   expect(await applyPreset('read-only')).not.toContain('UpdateService');
