@@ -1046,13 +1046,14 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   // features/monitoring/problems/local-data.long.test.ts and volumes/stale-copies.long.test.ts; the last two are warnings.
   acceptDataMove: ['NOT_FOUND', 'IN_USE', 'LOCAL_DATA', 'COPY_NOT_COMPARED', 'NOT_PINNED'],
-  // swarm/services/data/pins/; the last two are warnings.
+  // swarm/services/data/pins/; the last three are warnings.
   pinService: [
     'REPLICAS_MAY_SWAP',
     'UNUSED_DATA',
     'LOCAL_DATA',
     'INVALID_ARGUMENT',
     'BUSY',
+    'WAITS_FOR_UPDATE',
     'UPDATE_INTERRUPTED',
     'PREVIOUS_SPEC_REPLACED',
   ],
@@ -1090,8 +1091,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'TASKS_RUNNING',
   ],
   leaveSwarm: ['TASKS_RUNNING'],
-  // nodes/drain.slow.test.ts, features/machines/replacement/
-  setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA'],
+  // nodes/drain.slow.test.ts, features/machines/replacement/, nodes/old-writers.slow.test.ts
+  setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA', 'TASKS_RUNNING'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
   // Those of a graceful drain and of the wait for services: drain/graceful.slow.test.ts, maintenance/workload.long.test.ts.
   rollMaintenance: [
