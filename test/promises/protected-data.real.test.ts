@@ -66,8 +66,8 @@ describe.skipIf(engines.kind !== 'real')(`a protected replica between two tasks 
     await waitForTask('ready', 'pending');
     await expectRefusal(`node update --label-add tier=db ${other}`);
     await expectRefusal('service update --constraint-rm node.labels.tier==db db');
-    await run(`node update --availability active ${home}`);
-    await killTask();
+    // The activation waits until the old task has ended.
+    await Promise.all([run(`node update --availability active ${home}`), killTask()]);
     await waitForTask('running', 'running');
   });
 
