@@ -1,6 +1,7 @@
 // A terminal attached to a program in a task. The program ends when the component unmounts.
 import '../style/term.css';
 import { type Ref, useEffect, useImperativeHandle, useRef } from 'react';
+import { useNameCluster } from '../frame/cluster.ts';
 import { useTheme } from '../frame/theme.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { showMessage } from '../ui/message.tsx';
@@ -37,6 +38,7 @@ export const ShellTerminal = ({
   latestOnEnd.current = onEnd;
   const openDialog = useDialog();
   const theme = useTheme();
+  const nameCluster = useNameCluster(request.cluster);
 
   // biome-ignore lint/correctness/useExhaustiveDependencies: one program runs from mount to unmount
   useEffect(() => {
@@ -89,7 +91,7 @@ export const ShellTerminal = ({
     // With bracketed paste, a shell treats the lines as one input and waits for Enter.
     const isSafe = terminal.modes.bracketedPasteMode || !text.includes('\n');
     if (text.length > maxPasteLength)
-      showMessage('That is too long to paste. Send a file with: skep exec -i … < FILE');
+      showMessage(`That is too long to paste. Send a file with: ${nameCluster('skep exec -i')} … < FILE`);
     else if (isSafe) terminal.paste(text);
     else
       openDialog((close) => (

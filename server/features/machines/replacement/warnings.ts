@@ -16,7 +16,7 @@ import {
   listAbsentDataNodeIds,
   suggestPinToRestoredData,
 } from '../../../swarm/services/data/pins/restored-data.ts';
-import { warnAboutHold } from '../../../swarm/services/data/warnings/replacement-hold.ts';
+import { toActivation, warnAboutHold } from '../../../swarm/services/data/warnings/replacement-hold.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import { matchesAllConstraints } from '../../../swarm/tasks/constraints.ts';
 import type { ReplacementDeps } from './deps.ts';
@@ -43,6 +43,8 @@ export const warnAboutInheritedAvailability = (
 ): Warning[] => {
   if (clusterId === null || availability === null || availability === 'ACTIVE') return [];
   const [verb, state] = availability === 'DRAIN' ? ['drains', 'drained'] : ['pauses', 'paused'];
+  const nodes = current.nodes.filter((node) => !current.oldNodes.includes(node));
+  const activation = toActivation({ node: current.futureNode, nodes });
   return [
     withMessage({
       code: 'AVAILABILITY_INHERITED',
@@ -51,7 +53,7 @@ export const warnAboutInheritedAvailability = (
       nextSteps: [
         mustHold(current)
           ? nextStep('Before you activate it, restore the data of its services')
-          : nextStep('To let it take tasks, activate it afterwards', skep.activateNode(name)),
+          : nextStep('To let it take tasks, activate it afterwards', activation),
       ],
     }),
   ];

@@ -36,7 +36,8 @@ const toSubject = (start: EmptyStart): Subject =>
     `${start.isCertain ? 'would' : 'may'} start without the ${formatNames([...new Set(start.localData.map((data) => `${formatMount(data)} from ${data.hostname}`))], 3)}`,
   );
 
-const toActivation = ({ node, nodes }: Hold): SkepCommand => {
+/** A node that has not joined yet has no id. */
+export const toActivation = ({ node, nodes }: Pick<Hold, 'node' | 'nodes'>): SkepCommand => {
   const isAmbiguous = toNodeReference(node, nodes) !== node.hostname;
   const isListed = nodes.some(({ id }) => id === node.id);
   return skep.activateNode(isAmbiguous ? (isListed ? node.id : 'NODE') : node.hostname, node.id);

@@ -232,6 +232,13 @@ describe('replaceHost in other situations, on simulated engines', () => {
     await old.host.powerOff();
     const fresh = await system.enrol(await system.machines.addHost());
     await waitUntilDown(nodeId);
+    // The host's name could be the hostname of another node.
+    await succeed('setNodeAvailability', { nodes: [nodeId], availability: 'PAUSE' });
+    const dryRun = await succeed('replaceHost', { hostId: 'm8', replacementId: fresh.hostId, dryRun: true });
+    expect(findWarning(dryRun, 'AVAILABILITY_INHERITED')).toContain(
+      `--availability active ${fresh.host.hostname}`,
+    );
+    await succeed('setNodeAvailability', { nodes: [nodeId], availability: 'ACTIVE' });
     await succeed('replaceHost', { hostId: 'm8', replacementId: fresh.hostId });
     expect(await listNodes('m8')).toEqual([]);
     expect(await readSpec(fresh.host.hostname)).toMatchObject({
