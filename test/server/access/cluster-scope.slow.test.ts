@@ -263,7 +263,6 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         // Their service has no tasks and no stack.
         'adoptionReport',
         'logs',
-        'planStack',
         'planRepository',
         'planFollow',
         'scanHostKeys',
