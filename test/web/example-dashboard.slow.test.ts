@@ -166,7 +166,8 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
 
   it('signs out, which ends the token', async () => {
     const token = String(await page.evaluate('sessionStorage.getItem("token")'));
-    await click(page, 'Sign out');
+    // The old page can offer to sign in before it reloads, because the revocation ends its subscription.
+    await Promise.all([page.waitForEvent('load'), click(page, 'Sign out')]);
     await page.getByRole('button', { name: 'Sign in' }).waitFor();
     await expect(swarm.system.as(token)('{ viewer { name } }')).rejects.toThrow('UNAUTHENTICATED');
     expect(faults).toEqual([]);
