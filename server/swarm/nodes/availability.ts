@@ -25,7 +25,8 @@ export type OldWriterCheck = {
   /**
    * A node that is Down stops no task, so this does not wait for it.
    * @returns false if the operation was cancelled meanwhile.
-   * @throws Failure TASKS_RUNNING if an old task outlasts its grace period.
+   * @throws Failure TASKS_RUNNING if an old task outlasts its grace period, or CLUSTER_UNREACHABLE if the services
+   * cannot be read in time.
    */
   waitUntilStopped(run: Run, clusterId: string, nodeId: string): Promise<boolean>;
   /** Warns of those nodes that are Down. */

@@ -1,5 +1,6 @@
 // Delays the activation of a node until no old task there writes to the data of a waiting one.
 
+import { serviceReadCommands } from '../../../../protocol/allow.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Warning } from '../../../operations/operation.ts';
@@ -7,6 +8,9 @@ import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure, remedyFromSteps } from '../../../platform/failure.ts';
 import { nodeSubject, withMessage } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
+import { requireCluster } from '../../clusters/find.ts';
+import type { Managers } from '../../clusters/managers/managers.ts';
+import { findSuitableManagers } from '../../clusters/managers/suitable-managers.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import type { Clusters } from '../../clusters/registry.ts';
 import { describeTasks, type LeftoverDeps, readRunningTasks } from '../../membership/leftover-tasks.ts';
@@ -18,11 +22,52 @@ import type { SwarmState } from '../state.ts';
 import { findServiceOfTask, toGraceSeconds } from './old-task-reader.ts';
 import { listOldWriters, listTasksWithMounts } from './old-writers.ts';
 
-type OldWriterDeps = LeftoverDeps & { clusters: Clusters; state: SwarmState; workload: WorkloadReader };
+type OldWriterDeps = LeftoverDeps & {
+  clusters: Clusters;
+  managers: Managers;
+  state: SwarmState;
+  workload: WorkloadReader;
+};
 
 const pollIntervalMs = 500;
 /** A node that has returned needs a moment to learn which tasks it must stop. */
 const stopMarginMs = 30_000;
+const firstReadTimeoutMs = 60_000;
+
+/** Returns false only for a cause that waiting does not end. */
+const mayReadServices = ({ clusters, managers }: OldWriterDeps, clusterId: string): boolean => {
+  try {
+    findSuitableManagers(managers, requireCluster(clusters, clusterId), serviceReadCommands);
+    return true;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return error.code !== 'NOT_ALLOWED' && error.code !== 'NO_SUITABLE_MANAGER';
+  }
+};
+
+/**
+ * After a restart, the services are read later than the nodes, and the empty cache would show no old writer.
+ * @throws Failure CLUSTER_UNREACHABLE
+ */
+const awaitFirstRead = async (
+  deps: OldWriterDeps,
+  run: Run,
+  clusterId: string,
+  node: NodeObservation,
+): Promise<void> => {
+  const poll = async (): Promise<true | null> =>
+    deps.state.readAt(clusterId).tasks !== null ||
+    run.cancel.aborted ||
+    !mayReadServices(deps, clusterId) ||
+    null;
+  if (await waitFor(run, poll, { timeoutMs: firstReadTimeoutMs })) return;
+  throw new Failure(
+    'CLUSTER_UNREACHABLE',
+    `${node.hostname} was not activated, because Skep could not read whether an old task there still writes data`,
+    'try again when a manager responds',
+    { subjects: [nodeSubject(node)] },
+  );
+};
 
 const readOldWriters = async (deps: OldWriterDeps, clusterId: string, nodeId: string): Promise<OldTask[]> => {
   const { state, hosts, workload } = deps;
@@ -50,6 +95,8 @@ const awaitOldWriters = async (
   const node = deps.clusters.find(clusterId)?.nodes.get(id);
   if (!node || node.availability === 'ACTIVE' || node.status.state === 'DOWN') return true;
   const { hostname } = node;
+  await awaitFirstRead(deps, run, clusterId, node);
+  if (run.cancel.aborted) return false;
   let writers = await readOldWriters(deps, clusterId, id);
   if (writers.length === 0) return true;
   const getGraceSeconds = (task: OldTask): number =>

@@ -94,6 +94,20 @@ it('activates the node only when the old task has stopped, also after a restart 
   await swarm.waitUntilOn('shop_db', hostname);
 });
 
+it('leaves the node paused if the old task outlasts a restart of the server', async () => {
+  await whileOldTaskRuns(async () => {
+    const id = await swarm.system.withFrozenClock(startWaitingActivation);
+    await swarm.system.server.stop();
+    await swarm.system.server.start();
+    expect(await waitForOperation(swarm.system.graphql, id)).toMatchObject({
+      state: 'FAILED',
+      failure: { code: 'TASKS_RUNNING' },
+    });
+    expect((await readNode()).Spec.Availability).toBe('pause');
+  });
+  await activate();
+});
+
 it('leaves the node paused if the activation is cancelled, or the old task never stops', async () => {
   await whileOldTaskRuns(async () => {
     const id = await startWaitingActivation();
