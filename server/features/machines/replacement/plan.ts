@@ -40,6 +40,8 @@ export type ReplacementState = {
   replacement: Host;
   nodes: readonly NodeObservation[];
   oldNodes: NodeObservation[];
+  /** The nodes that are not replaced. */
+  remainingNodes: NodeObservation[];
   /** The replacement's node, if it is a member. */
   member: NodeObservation | null;
   /** That node with the labels and role that it gets. */
@@ -85,6 +87,7 @@ export const readReplacementState = async (
     replacement,
     nodes,
     oldNodes: nodes.filter(({ id }) => plan.oldNodeIds.includes(id)),
+    remainingNodes: nodes.filter(({ id }) => !plan.oldNodeIds.includes(id)),
     member,
     futureNode,
     emptyStarts: findEmptyStarts?.({ hostId: replacement.id, node: futureNode, predecessors }) ?? null,

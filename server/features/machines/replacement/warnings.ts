@@ -31,7 +31,7 @@ export const warnAboutHeldNode = (
     name: plan.name,
     node: current.futureNode,
     availability: getInterimAvailability(deps, plan, current),
-    nodes: current.nodes.filter(({ id }) => !plan.oldNodeIds.includes(id)),
+    nodes: current.remainingNodes,
   };
   return warnAboutHold(plan.replacementId, hold, current.emptyStarts ?? []);
 };
@@ -43,8 +43,7 @@ export const warnAboutInheritedAvailability = (
 ): Warning[] => {
   if (clusterId === null || availability === null || availability === 'ACTIVE') return [];
   const [verb, state] = availability === 'DRAIN' ? ['drains', 'drained'] : ['pauses', 'paused'];
-  const nodes = current.nodes.filter((node) => !current.oldNodes.includes(node));
-  const activation = toActivation({ node: current.futureNode, nodes });
+  const activation = toActivation({ node: current.futureNode, nodes: current.remainingNodes });
   return [
     withMessage({
       code: 'AVAILABILITY_INHERITED',
@@ -111,10 +110,10 @@ const suggestNewPin = (
 export const warnAboutStrandedServices = (
   deps: ReplacementDeps,
   plan: ReplacementPlan,
-  { nodes, oldNodes, futureNode }: ReplacementState,
+  { remainingNodes, oldNodes, futureNode }: ReplacementState,
 ): Warning[] => {
   const { clusterId, name } = plan;
-  const remaining = [futureNode, ...nodes.filter((node) => !oldNodes.includes(node))];
+  const remaining = [futureNode, ...remainingNodes];
   const stranded = deps.state
     .services(clusterId ?? '')
     .filter(
