@@ -1,6 +1,5 @@
 // Keeps a maintenance from going on until the overlay network of a node works as well as before its drain.
 
-import { sh } from '../../../../shared/shell-quote.ts';
 import { formatDirections } from '../../../hosts/format-directions.ts';
 import type { Run } from '../../../operations/action.ts';
 import { tryOverride } from '../../../operations/validation.ts';
@@ -20,6 +19,7 @@ import {
   testGossip,
 } from './network-check.ts';
 import { defaultWorkloadDeadlineSeconds, type MaintainedNode, type MaintenancePlan } from './plan.ts';
+import { formatPreflightCommand } from './preflight-command.ts';
 import { formatRestartHint } from './restart-hint.ts';
 
 const maxPeers = 4;
@@ -104,7 +104,7 @@ const waitForTest = async (
   if (reason === null && open.length > 0 && !run.cancel.aborted)
     run.warn({
       code: 'DATA_PATH_INCONCLUSIVE',
-      message: `Skep could not confirm that overlay networks work again ${formatDirections(open)}: ${open[0]?.detail}; run: ${sh`skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? name}`}`,
+      message: `Skep could not confirm that overlay networks work again ${formatDirections(open)}: ${open[0]?.detail}; run: ${formatPreflightCommand(deps, nodeId, name)}`,
       target: nodeId,
     });
   else if (open.length === 0) updateStep(`the overlay network of ${name} works as before`);
@@ -163,7 +163,7 @@ export const waitForPaths = async (
         'NOT_BACK',
         `the network of ${name} did not come back within ${plan.backDeadlineSeconds} seconds${work.skipsDrain ? '' : ', so it stays in drain'}: ${reason}`,
         formatRestartHint(
-          `repair it, and test it with ${sh`skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? name}`}`,
+          `repair it, and test it with ${formatPreflightCommand(deps, nodeId, name)}`,
           name,
           work,
         ),

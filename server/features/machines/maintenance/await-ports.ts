@@ -2,7 +2,6 @@
 // Ready some seconds before its part of the routing mesh works.
 
 import { groupBy } from '../../../../shared/group-by.ts';
-import { sh } from '../../../../shared/shell-quote.ts';
 import {
   canSendProbes,
   formatPublishedPorts,
@@ -18,6 +17,7 @@ import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { findNodeAddress } from './node-address.ts';
 import { defaultWorkloadDeadlineSeconds, type MaintainedNode, type MaintenancePlan } from './plan.ts';
+import { formatPreflightCommand } from './preflight-command.ts';
 
 const pollIntervalMs = 500;
 /** How long a maintenance without a settle time waits before it warns and continues. */
@@ -45,7 +45,7 @@ export const recordOpenPorts = async (
   const unchecked = ports.filter(({ port }) => !openPorts.some((open) => open.port === port));
   run.warn({
     code: 'PUBLISHED_PORT_NOT_CHECKED',
-    message: `Skep could not connect to ${formatPublishedPorts(unchecked)} of ${name} before its maintenance, and will not check there afterwards; for the cause, run: ${sh`skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? name}`}`,
+    message: `Skep could not connect to ${formatPublishedPorts(unchecked)} of ${name} before its maintenance, and will not check there afterwards; for the cause, run: ${formatPreflightCommand(deps, nodeId, name)}`,
     target: nodeId,
   });
 };
@@ -115,7 +115,7 @@ export const waitForPorts = async (
     );
     if (pending.length === 0) return updateStep(`the published ports of ${target.name} connect again`);
     const message = `${target.name} is back and ${work.earlier}, but Skep can no longer connect to its ${formatPublishedPorts(pending)}`;
-    const hint = sh`check its firewall, and run: skep preflight ${deps.hosts.findByMember(nodeId)?.name ?? target.name}`;
+    const hint = `check its firewall, and run: ${formatPreflightCommand(deps, nodeId, target.name)}`;
     if (settleSeconds && !run.cancel.aborted)
       throw new Failure('PUBLISHED_PORT_UNREACHABLE', `${message} after ${seconds} seconds`, hint);
     run.warn({ code: 'PUBLISHED_PORT_UNREACHABLE', message: `${message}; ${hint}`, target: nodeId });
