@@ -34,6 +34,7 @@ export const failpointNames = [
   'audit.beforeOutcome',
   'audit.outcomeWritten',
   'audit.afterOutcome',
+  'problems.detected',
   'webhook.eventsRead',
   'webhook.changesRead',
   'webhook.beforeAlarm',

@@ -231,6 +231,8 @@ export const createOutageTracker = async ({
         if (outage) close(outage, 'LEFT', getCurrentMoment(cluster.id, node.id));
         continue;
       }
+      // An ephemeral host can be removed during this loop. Without its host, the node's absence would look unexpected.
+      if (!clusters.findByNode(node.id)) continue;
       suspect.listing = updateListing(suspect.listing, cluster, node, now);
       const evidence = collectEvidence(cluster, node, suspect, now);
       const isLate = Boolean(isManagerRestarting) && evidence.isHostUp && !evidence.hasRestarted;

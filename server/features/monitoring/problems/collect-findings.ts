@@ -4,6 +4,7 @@ import type { ApiKeys } from '../../../access/api-keys.ts';
 import type { RejectedAgents } from '../../../hosts/agents/rejected-agents.ts';
 import type { SuspendedEnrolments } from '../../../hosts/suspended-enrolments.ts';
 import type { Operation } from '../../../operations/operation.ts';
+import { failpoint } from '../../../platform/failpoints.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { ApprovalStore } from '../../../swarm/approvals/store.ts';
@@ -76,7 +77,7 @@ import { detectTwoWriters } from './detect-two-writers.ts';
 import { detectUnpinnedData } from './detect-unpinned-data.ts';
 import { detectUnprotectedData } from './detect-unprotected-data.ts';
 import type { DetectedProblem, Problem } from './problem.ts';
-import { refineForEphemeralHosts } from './refine-ephemeral.ts';
+import { dropRemovedSubjects, refineForEphemeralHosts } from './refine-ephemeral.ts';
 import { refineOutage } from './refine-outages.ts';
 import { refineRollbacks } from './refine-rollbacks.ts';
 import { addPauseForPinnedTasks } from './returning-writers.ts';
@@ -165,6 +166,7 @@ export const createFindingCollector = (
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<DetectedProblem[]> => {
+    const earlierHosts = hosts.list().filter(({ isEphemeral }) => isEphemeral);
     const findings = detectServerProblems(
       rejectedAgents.list(),
       auditUnavailableSince,
@@ -270,6 +272,7 @@ export const createFindingCollector = (
         ...detectContainerProblems(sources, host, usage.getHostTasks(host.id)),
       );
     });
+    await failpoint('problems.detected');
     const followed = sources.gitSources
       .list()
       .filter(({ clusterId }) => !clusters.find(clusterId)?.dissolvedAt);
@@ -278,7 +281,10 @@ export const createFindingCollector = (
     );
     const withReplacements = refineForEphemeralHosts(
       sources,
-      addReplacementFindings(sources, addJoinFindings(sources, refined)),
+      addReplacementFindings(
+        sources,
+        addJoinFindings(sources, dropRemovedSubjects(sources, earlierHosts, refined)),
+      ),
     );
     const withSyncs = addSyncFindings(sources, followed, operations, withReplacements);
     const all = detectFlapping(

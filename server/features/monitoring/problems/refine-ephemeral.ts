@@ -8,6 +8,7 @@ import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { type NextStep, viewStep, withCalls } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
+import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { agentDetectionMs } from '../../machines/ephemeral/absence.ts';
 import type { SharedOutage } from '../../machines/ephemeral/shared-outage.ts';
 import type { EphemeralHosts } from '../../machines/ephemeral/watch.ts';
@@ -47,8 +48,28 @@ const withForget = (host: Host, step: NextStep): NextStep => {
     : step;
 };
 
+type Sources = { hosts: Hosts; clusters: Clusters; ephemeralHosts: EphemeralHosts };
+
+/**
+ * The detectors run in slices, so Skep can remove a host after they have found it absent.
+ * @param earlierHosts the ephemeral hosts before the detectors ran.
+ */
+export const dropRemovedSubjects = (
+  { hosts, clusters }: Sources,
+  earlierHosts: readonly Host[],
+  findings: DetectedProblem[],
+): DetectedProblem[] => {
+  const removedIds = new Set<string>();
+  for (const host of earlierHosts.filter(({ id }) => !hosts.find(id))) {
+    const nodeId = getLineNodeId(host);
+    removedIds.add(host.id);
+    if (nodeId !== null && !clusters.findByNode(nodeId)) removedIds.add(nodeId);
+  }
+  return findings.filter(({ subject }) => !removedIds.has(subject.id));
+};
+
 export const refineForEphemeralHosts = (
-  { hosts, ephemeralHosts }: { hosts: Hosts; ephemeralHosts: EphemeralHosts },
+  { hosts, ephemeralHosts }: Sources,
   findings: DetectedProblem[],
 ): DetectedProblem[] => {
   // A host that merely reports the id of a node must not hide that node's problems.
