@@ -33,6 +33,7 @@ import { createReadUsage } from './observe/usage.ts';
 import type { Statfs } from './observe/usage-disks.ts';
 import { createUsageReporter } from './observe/usage-report.ts';
 import { watchEvents } from './observe/watch.ts';
+import { openOrderStore } from './pins/order.ts';
 import { createChannels } from './streams/channels.ts';
 import { readLogs } from './streams/read-logs.ts';
 import { runInTask } from './streams/run-in-task.ts';
@@ -94,6 +95,11 @@ export async function startAgent({
   const engineTrace = createEngineTrace();
   const engine = createEngine({ socketPath: config.dockerSocket, called: engineTrace.recordCall });
   const engineStart = createEngineStartObserver({ engine, socketPath: config.dockerSocket, clock });
+  const pinHoldOrders = openOrderStore({
+    folder: config.stateFolder,
+    isAllowed: config.allow.has('HoldPins'),
+    log,
+  });
   const observe = createHostObserver({
     engine,
     readInfo: createInfoReader({ engine, clock }),
@@ -109,6 +115,7 @@ export async function startAgent({
     hostname: config.hostname,
     observeOverlay: createOverlayObserver({ engine, network, clock }),
     observeEngineStart: engineStart.observe,
+    getPinHoldNodeId: () => pinHoldOrders.get()?.nodeId,
     bootId: config.bootId,
   });
   const serviceRules = createServiceRules({
@@ -133,6 +140,7 @@ export async function startAgent({
       lastRead,
       serviceRules,
       update: createUpdateAgent(config),
+      startPinHolds: ({ cluster, nodeId }) => pinHoldOrders.save({ cluster, nodeId }),
       clock,
       volumeDeps,
       network,

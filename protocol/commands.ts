@@ -143,6 +143,11 @@ export const commands = {
     volumes: stringListSchema,
     buildCache: z.enum(['none', 'unused', 'all']),
   }),
+  /**
+   * Stores a standing order, which is safe to repeat: while the host is the manager `nodeId`, its agent holds the pins
+   * of Down nodes and releases them, also without the server.
+   */
+  HoldPins: defineCommand('effect', 'nodes', { cluster: stringSchema, nodeId: stringSchema }),
   /** Counts as already done if the host manages a one-node swarm that this command created. */
   InitSwarm: defineCommand('effect', 'membership', {
     advertiseAddr: stringSchema,

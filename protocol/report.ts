@@ -115,6 +115,8 @@ export const reportSchema = z.object({
   kernel: nullByDefault(kernelSchema),
   /** Absent outside a swarm, and from agents of earlier versions. */
   overlay: z.optional(overlaySchema),
+  /** The node for which the agent has stored the command HoldPins. Absent without that order. */
+  pinHoldNodeId: z.optional(stringSchema.check(z.maxLength(100))),
 });
 
 export type HostReport = DeepReadonly<z.infer<typeof reportSchema>>;

@@ -23,6 +23,7 @@ export const resultSchemas = {
   CreateSecret: secrets.createSecretOrConfigResult,
   CreateService: services.createServiceResult,
   FreeDisk: disk.freeDiskResult,
+  HoldPins: volumes.emptyResult,
   InitSwarm: unvalidated<{ nodeId: string; clusterId: string }>(),
   InspectVolumes: volumes.inspectVolumesResult,
   JoinSwarm: z.object({ nodeId: z.string().check(z.minLength(1)) }),

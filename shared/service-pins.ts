@@ -4,6 +4,8 @@ import type { ServiceSpec } from './service-spec.ts';
 
 const labelPrefix = 'skep.pin.';
 export const pinLabelValue = 'true';
+/** The value from when a node is Down until the service's old task there has stopped. It keeps the replacement pending. */
+export const heldPinLabelValue = 'held';
 /** The service label of a pin on several hosts. Its value is the user's own limit of replicas per node, or 0. */
 const replicaLimitLabel = 'skep.pinned.max-replicas-per-node';
 
@@ -13,9 +15,16 @@ export const toPinLabel = (serviceName: string): string => `${labelPrefix}${serv
 /** Whether a node label is reserved for pins. */
 export const isPinLabel = (key: string): boolean => key.toLowerCase().startsWith(labelPrefix);
 
+/** Whether the value of a pin's label ties the service to the node. A held pin is still a pin, and Swarm ignores case. */
+export const isPinValue = (value: unknown): boolean =>
+  typeof value === 'string' && [pinLabelValue, heldPinLabelValue].includes(value.toLowerCase());
+
+export const isPinHeld = (labels: Readonly<Record<string, string>>, serviceName: string): boolean =>
+  labels[toPinLabel(serviceName)]?.toLowerCase() === heldPinLabelValue;
+
 /** Returns the lower-case name of the service that a node label pins, or null for any other label. */
 export const getPinnedNameOfLabel = ({ key, value }: { key: string; value: unknown }): string | null =>
-  key.startsWith(labelPrefix) && value === pinLabelValue ? key.slice(labelPrefix.length) : null;
+  key.startsWith(labelPrefix) && isPinValue(value) ? key.slice(labelPrefix.length) : null;
 
 export const withoutPinLabels = (labels: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => !isPinLabel(key)));

@@ -79,6 +79,9 @@ export function createExecute({
   update = async () => {
     throw new CommandFailure('FAILED', 'ENGINE_ERROR', 'this agent has no program of its own');
   },
+  startPinHolds = () => {
+    throw new CommandFailure('FAILED', 'ENGINE_ERROR', 'this agent has no state folder');
+  },
   clock = createClock(),
   volumeDeps = { engine, holders: createHolders({ engine, clock }), hostRoot, stateFolder: null, clock },
   network = systemNetwork,
@@ -89,6 +92,7 @@ export function createExecute({
   lastRead?: NodeCache;
   serviceRules?: ServiceRules;
   update?: UpdateAgent;
+  startPinHolds?: (order: CommandBodyOf<'HoldPins'>) => void;
   clock?: Clock;
   volumeDeps?: VolumeDeps;
   network?: HostNetwork;
@@ -120,6 +124,10 @@ export function createExecute({
     CreateSecret: (body) => createSecretOrConfig(engine, 'secrets', body),
     CreateService: (body) => createService(engine, body, serviceRules),
     FreeDisk: (body) => freeDisk(engine, body),
+    HoldPins: async (body) => {
+      startPinHolds(body);
+      return {};
+    },
     InitSwarm: (body) => listener.close().then(() => initSwarm(engine, body)),
     InspectVolumes: (body) => inspectVolumes(volumeDeps, body),
     JoinSwarm: (body) => listener.close().then(() => joinSwarm(engine, body)),

@@ -38,6 +38,7 @@ export function createHostObserver({
   hostname,
   observeOverlay,
   observeEngineStart,
+  getPinHoldNodeId = () => undefined,
   bootId = readBootId(),
 }: {
   engine: Engine;
@@ -50,6 +51,7 @@ export function createHostObserver({
   hostname: string | undefined;
   observeOverlay: ObserveOverlay;
   observeEngineStart: () => EngineStartReport | undefined;
+  getPinHoldNodeId?: () => string | undefined;
   bootId?: string | undefined;
 }): ObserveHost {
   let engineName: string | undefined;
@@ -74,6 +76,7 @@ export function createHostObserver({
   };
 
   return async ({ isRoutine = false } = {}) => {
+    const pinHoldNodeId = getPinHoldNodeId();
     const host = {
       agentVersion,
       runtimeVersion: process.versions.node,
@@ -82,6 +85,7 @@ export function createHostObserver({
       capabilities: capabilityNames,
       servers,
       addresses: [...listLocalAddresses(interfaces), ...extraAddresses],
+      ...(pinHoldNodeId && { pinHoldNodeId }),
     };
     try {
       const info = await readInfo(isRoutine);

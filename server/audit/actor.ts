@@ -24,6 +24,8 @@ export type Actor = {
 
 /** The server acting on its own, for example at its first start. */
 export const systemActor: Actor = { kind: 'SYSTEM', id: 'skep', name: 'Skep' };
+/** The actor of automatic pins, and of the holds of pins. */
+export const protectionActor: Actor = { kind: 'SYSTEM', id: 'protection', name: 'Cluster protection' };
 /** The actor of changes made directly on the engine. Docker's events do not identify who made them. */
 export const externalActor: Actor = { kind: 'EXTERNAL', id: 'external', name: 'outside Skep' };
 

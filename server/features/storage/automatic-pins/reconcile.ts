@@ -2,13 +2,14 @@
 
 import { flattenLines } from '../../../../shared/printable.ts';
 import { computeRetryDelayMs } from '../../../../shared/retry-delay.ts';
+import { protectionActor } from '../../../audit/actor.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { uuidv7 } from '../../../platform/ids.ts';
 import type { PinChange } from './plan.ts';
 import { toPinKey } from './state.ts';
 import type { AutomaticPinDeps } from './validate.ts';
-import { protectionActor, validatePinChange } from './validate.ts';
+import { validatePinChange } from './validate.ts';
 import { cacheAdvice } from './warnings.ts';
 
 /** A change that has to wait is checked again after this time, which costs one read and writes no record. */

@@ -1,7 +1,7 @@
 // Checks the change of an automatic pin against the engines. It must never restart a task or disturb an update.
 
 import { listTemporaryChanges } from '../../../../shared/temporary-changes.ts';
-import type { Actor } from '../../../audit/actor.ts';
+import { protectionActor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Operations } from '../../../operations/operations.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -24,8 +24,6 @@ export type AutomaticPinDeps = PinPlanDeps &
   PinDeps &
   LeftoverDeps &
   Pick<Platform, 'clock'> & { read: ClusterReader; guards: DrainGuards; operations: () => Operations };
-
-export const protectionActor: Actor = { kind: 'SYSTEM', id: 'protection', name: 'Cluster protection' };
 
 /** A pin replaces the spec to which `docker service rollback` returns, and a release is mostly rolled back this soon. */
 const rollbackPeriodMs = 3_600_000;

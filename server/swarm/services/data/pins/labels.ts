@@ -1,6 +1,6 @@
 // Derives the node labels of pins from their records, and writes them.
 
-import { pinLabelValue, toPinLabel } from '../../../../../shared/service-pins.ts';
+import { isPinValue, pinLabelValue, toPinLabel } from '../../../../../shared/service-pins.ts';
 import { getHostNodeId } from '../../../../hosts/host.ts';
 import type { Hosts } from '../../../../hosts/registry.ts';
 import type { Run } from '../../../../operations/action.ts';
@@ -24,9 +24,8 @@ export const listNodeIdsOfHosts = (hosts: Pick<Hosts, 'find'>, hostIds: readonly
 export const listHostNames = ({ hosts }: Pick<PinLabelDeps, 'hosts'>, hostIds: readonly string[]): string[] =>
   hostIds.map((id) => hosts.find(id)?.name ?? id).sort();
 
-/** Swarm ignores the case of the value. */
 export const hasPinLabel = ({ labels }: Pick<NodeObservation, 'labels'>, serviceName: string): boolean =>
-  labels[toPinLabel(serviceName)]?.toLowerCase() === pinLabelValue;
+  isPinValue(labels[toPinLabel(serviceName)]);
 
 /** Returns the labels that the node of a host has by the records. */
 export const listPinLabelsOfHost = (
