@@ -14,6 +14,7 @@ import {
   type World,
 } from './model.ts';
 import { parseFilters, parseFlag } from './query.ts';
+import { hasRunningContainer } from './task-reports.ts';
 
 /** The task states in which the container has exited but still exists. */
 const EXITED_STATES = new Set(['complete', 'failed', 'shutdown']);
@@ -102,7 +103,7 @@ const listEngineTasks = ({ membership }: Engine): Task[] =>
  * daemon/cluster/swarm.go, Leave). They keep their names and labels.
  */
 export const keepTaskContainers = (engine: Engine): void => {
-  for (const task of listEngineTasks(engine).filter(({ state }) => state === 'running')) {
+  for (const task of listEngineTasks(engine).filter(hasRunningContainer)) {
     const labels = getContainerLabels(engine.membership?.cluster, task);
     const mounts = parseVolumeMounts(getObject(task.spec, 'ContainerSpec'));
     const container = { id: getContainerId(task), image: 'bb:1', labels, mounts, startedAt: task.startedAt };
@@ -132,7 +133,7 @@ export const listContainers = (engine: Engine, query: URLSearchParams): JsonObje
       return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
     });
   const tasks = listEngineTasks(engine).filter(
-    ({ state }) => state === 'running' || (all && EXITED_STATES.has(state)),
+    (task) => hasRunningContainer(task) || (all && (EXITED_STATES.has(task.state) || task.startedAt)),
   );
   return [
     ...[...engine.containers]
@@ -142,7 +143,7 @@ export const listContainers = (engine: Engine, query: URLSearchParams): JsonObje
       ),
     ...tasks.map((task) => {
       const labels = getContainerLabels(cluster, task);
-      const state = task.state === 'running' ? 'running' : 'exited';
+      const state = hasRunningContainer(task) ? 'running' : 'exited';
       return toContainerJson(
         String(labels['com.docker.swarm.task.name']),
         labels,
@@ -173,7 +174,7 @@ export const requireContainerTask = (engine: Engine, id: string): Task => {
  */
 export const requireRunningTask = (engine: Engine, id: string): Task => {
   const task = requireContainerTask(engine, id);
-  if (task.state !== 'running') throw new ApiError(409, `cannot kill container: ${id}: is not running`);
+  if (!hasRunningContainer(task)) throw new ApiError(409, `cannot kill container: ${id}: is not running`);
   return task;
 };
 
@@ -192,7 +193,7 @@ export const inspectContainer = (engine: Engine, id: string): JsonObject => {
   const task = requireContainerTask(engine, id);
   const times = { StartedAt: task.startedAt ?? NEVER, FinishedAt: task.finishedAt ?? NEVER };
   const exitCode = getTaskExitCode(task);
-  const isRunning = task.state === 'running';
+  const isRunning = hasRunningContainer(task);
   const cluster = engine.membership?.cluster;
   const OOMKilled = !isRunning && cluster !== undefined && isOomKilled(cluster, task);
   const Status = isRunning ? 'running' : 'exited';

@@ -7,6 +7,7 @@ import { updateNodeHostname, updateNodeLiveness } from './liveness.ts';
 import { bumpVersion, type Engine, findNodeEngine, type Membership, type World } from './model.ts';
 import { canReachLeader, findWorkingLeader } from './quorum.ts';
 import { becomeWorker, promote } from './roles.ts';
+import { endContainersOfRestart } from './schedule.ts';
 
 /**
  * The model time until a node sends heartbeats again, and until the leader considers a manager reachable
@@ -63,6 +64,7 @@ export const handleNodeOnline = (world: World, engine: Engine, cause: keyof type
   moveToSuccessor(world, membership);
   const { cluster, nodeId } = membership;
   updateLeadership(world, cluster);
+  if (cause === 'start') endContainersOfRestart(world, cluster, nodeId);
   const node = cluster.nodes.get(nodeId);
   if (!node) {
     membership.stranded = membership.role === 'manager' && !cluster.members.has(nodeId);

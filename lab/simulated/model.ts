@@ -48,6 +48,8 @@ export type SwarmNode = {
   demotedAtMs: number;
   /** The scheduled state change. */
   stateChange: { readonly to: NodeState; cancel(): void } | undefined;
+  /** Cancels the timer that orphans the tasks of a Down node. */
+  cancelOrphaning?: () => void;
   /** Cancels the scheduled role change. */
   cancelRoleChange: (() => void) | undefined;
 };
@@ -78,6 +80,8 @@ export type Task = {
    * state `ready`.
    */
   isDelayed: boolean;
+  /** Whether the managers gave the task up because its node was Down. Nothing waits for its container. */
+  isLost?: boolean;
   /** The service's `specVersion` when the task was created. */
   specVersion: number;
   /** Whether the scheduler has stopped trying to place the task. */
@@ -308,6 +312,15 @@ export type Overlay = {
   verboseInspectCount: number;
 };
 
+/** The controls and findings of a test of outages (outages.ts). */
+export type Outages = {
+  /** By service name. */
+  readonly stopDurationsMs: Map<string, number>;
+  /** The names of the services whose containers do not stop. */
+  readonly blockedStops: Set<string>;
+  readonly overlaps: { cluster: Cluster; older: Task; newer: Task }[];
+};
+
 /** The complete state of the simulation. */
 export type World = {
   readonly clock: WorldClock;
@@ -333,6 +346,8 @@ export type World = {
   /** Whether the registries have every public image. */
   hasPublicImages?: boolean;
   overlay?: Overlay;
+  /** If set, tasks stop and restart in SwarmKit's order, in which two containers of one slot can overlap. */
+  outages?: Outages;
   readonly log: (message: string, fields: JsonObject) => void;
 };
 

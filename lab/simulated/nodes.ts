@@ -13,13 +13,16 @@ import {
   type SwarmNode,
   type World,
 } from './model.ts';
-import { reschedule } from './schedule.ts';
+import { orphanTasks, reschedule } from './schedule.ts';
 
 /**
  * The model time after which the leader considers a manager unreachable. `stopped` applies to a killed
  * engine, and `unresponsive` to a frozen or disconnected one.
  */
 const UNREACHABLE_MS = { stopped: 500, unresponsive: 2_400 };
+
+/** How long a node is Down before its tasks are Orphaned (swarmkit dispatcher, `defaultNodeDownPeriod`). */
+const ORPHAN_MS = 24 * 3_600_000;
 
 /** Returns the `name` attribute of a node's events: the name in its spec, or else the hostname. */
 const getEventName = (node: SwarmNode): string => node.spec.Name || node.hostname;
@@ -55,6 +58,9 @@ export const setNodeState = (
   if (node.state === state) return;
   const old = node.state;
   node.state = state;
+  node.cancelOrphaning?.();
+  if (state === 'down' && world.outages)
+    node.cancelOrphaning = world.clock.after(ORPHAN_MS, () => orphanTasks(world, cluster, node));
   writeNode(world, cluster, node, { 'state.new': state, 'state.old': old });
   reschedule(world, cluster);
 };

@@ -22,6 +22,7 @@ import { scheduleTransition } from './postpone.ts';
 import { canPull } from './registry.ts';
 import { getServiceSlots, groupTasksByService, isGlobal, isUpToDate } from './service-update.ts';
 import { resizeSlots } from './slots.ts';
+import { hasRunningContainer, hasSession, runWhen } from './task-reports.ts';
 
 const START_MS = 700;
 const GRACEFUL_STOP_MS = 400;
@@ -29,6 +30,10 @@ const DEFAULT_GRACE_MS = 10_000;
 const RESTART_DELAY_MS = 1_000;
 /** The default of `RestartPolicy.Delay`. */
 const DEFAULT_POLICY_DELAY_MS = 5_000;
+/** How long a replacement waits for the old task (swarmkit orchestrator/restart, `defaultOldTaskTimeout`). */
+const OLD_TASK_TIMEOUT_MS = 60_000;
+/** The engine waits this long before it signals a task on an overlay network (moby, `defaultGossipConvergeDelay`). */
+const GOSSIP_DELAY_MS = 2_000;
 const UNHEALTHY_ERROR = 'task: non-zero exit (137): dockerexec: unhealthy container';
 const SELF_EXITED_STATES = new Set(['complete', 'failed', 'rejected']);
 /** The observed states that a task never leaves. */
@@ -55,7 +60,8 @@ const canKeepRunningOn = (service: Service, node: SwarmNode): boolean =>
 const canStartOn = (service: Service, node: SwarmNode): boolean =>
   canKeepRunningOn(service, node) && node.state === 'ready' && node.spec.Availability === 'active';
 
-const setTaskState = (
+/** Writes a task's status, and leaves its container as it is. */
+const writeTaskStatus = (
   world: World,
   cluster: Cluster,
   task: Task,
@@ -63,15 +69,53 @@ const setTaskState = (
   message: string,
   error = '',
 ): void => {
-  const wasRunning = task.state === 'running';
   task.state = state;
   task.message = message;
   task.error = error;
   task.stateAt = formatGoTime(bumpVersion(world, cluster, task));
-  if (state === 'running') task.startedAt = task.stateAt;
-  else if (wasRunning) task.finishedAt = task.stateAt;
-  if (state === 'running') emitContainerEvent(world, cluster, task, 'start');
-  else if (wasRunning && state !== 'orphaned') emitContainerEvent(world, cluster, task, 'die');
+};
+
+const startContainer = (world: World, cluster: Cluster, task: Task): void => {
+  if (world.outages)
+    for (const older of cluster.tasks.values())
+      if (older.serviceId === task.serviceId && older.nodeId === task.nodeId && hasRunningContainer(older))
+        world.outages.overlaps.push({ cluster, older, newer: task });
+  task.startedAt = task.stateAt;
+  emitContainerEvent(world, cluster, task, 'start');
+};
+
+const endContainer = (world: World, cluster: Cluster, task: Task, at = formatGoTime(world.nano())): void => {
+  if (!hasRunningContainer(task)) return;
+  task.finishedAt = at;
+  emitContainerEvent(world, cluster, task, 'die');
+};
+
+const setTaskState: typeof writeTaskStatus = (world, cluster, task, state, message, error) => {
+  writeTaskStatus(world, cluster, task, state, message, error);
+  if (state === 'running') startContainer(world, cluster, task);
+  else endContainer(world, cluster, task, task.stateAt);
+};
+
+/** The node learns of the shutdown, stops the container and reports it. The first and the last need a session. */
+const stopTaskOnNode = (world: World, cluster: Cluster, task: Task, report: () => void): void => {
+  const service = cluster.services.get(task.serviceId);
+  const name = getString(service?.spec ?? {}, 'Name');
+  const isConnected = (): boolean => hasSession(world, cluster, task);
+  const mayEnd = (): boolean => !world.held.has('taskShutdown') && !world.outages?.blockedStops.has(name);
+  runWhen(world, isConnected, () => {
+    const { Networks } = task.spec;
+    const gossipMs = Array.isArray(Networks) && Networks.length > 0 ? GOSSIP_DELAY_MS : 0;
+    const durationMs = world.outages?.stopDurationsMs.get(name) ?? gossipMs + getStopDurationMs(service);
+    const endsAtMs = world.clock.nowMs() + durationMs;
+    const hasEnded = (): boolean =>
+      !hasRunningContainer(task) || (world.clock.nowMs() >= endsAtMs && mayEnd());
+    world.clock.after(0, () =>
+      runWhen(world, hasEnded, () => {
+        endContainer(world, cluster, task);
+        runWhen(world, isConnected, report);
+      }),
+    );
+  });
 };
 
 const stopTask = (world: World, cluster: Cluster, task: Task): void => {
@@ -93,12 +137,23 @@ const stopTask = (world: World, cluster: Cluster, task: Task): void => {
     world.clock.after(RESTART_DELAY_MS, () => reschedule(world, cluster));
     if (!cluster.services.has(task.serviceId)) cluster.tasks.delete(task.id);
   };
-  scheduleTransition(
-    world,
-    'taskShutdown',
-    getStopDurationMs(cluster.services.get(task.serviceId)),
-    finishShutdown,
-  );
+  const durationMs = getStopDurationMs(cluster.services.get(task.serviceId));
+  if (world.outages) stopTaskOnNode(world, cluster, task, finishShutdown);
+  else scheduleTransition(world, 'taskShutdown', durationMs, finishShutdown);
+};
+
+/** The managers give up the tasks of a node without knowing whether their containers run. */
+export const orphanTasks = (world: World, cluster: Cluster, node: SwarmNode): void => {
+  for (const task of cluster.tasks.values())
+    if (task.nodeId === node.id && !TERMINAL_STATES.has(task.state))
+      writeTaskStatus(world, cluster, task, 'orphaned', task.message);
+};
+
+/** The task counts as ended at once, while its container still runs (swarmkit orchestrator/constraintenforcer). */
+const rejectTask = (world: World, cluster: Cluster, task: Task): void => {
+  const error = 'assigned node no longer meets constraints';
+  writeTaskStatus(world, cluster, task, 'rejected', 'task rejected by constraint enforcer', error);
+  stopTask(world, cluster, task);
 };
 
 /** Handles a task that exited by itself. The restart policy decides what happens next. */
@@ -115,12 +170,30 @@ const endTask = (
   world.clock.after(0, () => reschedule(world, cluster));
 };
 
+/** No container survives a restart of its engine. Without `world.outages`, a task that should run is spared. */
+export const endContainersOfRestart = (world: World, cluster: Cluster, nodeId: string): void => {
+  for (const task of cluster.tasks.values()) {
+    if (task.nodeId !== nodeId || !hasRunningContainer(task)) continue;
+    const isDesired = (): boolean => task.desiredState === 'running';
+    if (isDesired() && !world.outages) continue;
+    endContainer(world, cluster, task);
+    runWhen(
+      world,
+      () => !isDesired() || hasSession(world, cluster, task),
+      () => {
+        if (isDesired()) endTask(world, cluster, task, 'failed', 'started', 'task: non-zero exit (255)');
+      },
+    );
+  }
+};
+
 /** POST /containers/{id}/kill. */
 export const killContainer = (world: World, engine: Engine, id: string, signal: string | null): void => {
   const task = requireRunningTask(engine, id);
   const cluster = engine.membership?.cluster;
   if (!cluster) return;
-  if (/^(?:(?:SIG)?TERM|15)$/i.test(signal ?? '') && exitsOnSigterm(task.spec))
+  if (world.outages && task.desiredState !== 'running') endContainer(world, cluster, task);
+  else if (/^(?:(?:SIG)?TERM|15)$/i.test(signal ?? '') && exitsOnSigterm(task.spec))
     endTask(world, cluster, task, 'complete', 'finished');
   else endTask(world, cluster, task, 'failed', 'started', 'task: non-zero exit (137)');
 };
@@ -128,9 +201,9 @@ export const killContainer = (world: World, engine: Engine, id: string, signal: 
 /** @param delayMs the delay of the restart policy, which the task spends waiting on its node. */
 const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, delayMs = 0): void => {
   task.nodeId = node.id;
-  const waitingState = delayMs > 0 ? 'ready' : 'assigned';
+  task.isDelayed ||= delayMs > 0;
+  const waitingState = task.isDelayed ? 'ready' : 'assigned';
   const isStillDesired = (state: string): boolean => task.state === state && task.desiredState === 'running';
-  task.isDelayed = delayMs > 0;
   setTaskState(world, cluster, task, waitingState, 'scheduler assigned task to node');
   let isPulled = false;
   const pullImage = (): void => {
@@ -147,7 +220,7 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
     if (error) setTaskState(world, cluster, task, 'rejected', 'preparing', error);
   };
   world.clock.after(START_MS, pullImage);
-  world.clock.after(START_MS + delayMs, () => {
+  const start = (): void => {
     // On a busy machine, timers of different lengths can fire out of order.
     pullImage();
     task.isDelayed = false;
@@ -182,7 +255,13 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
     };
     if (exit.afterMs === 0) end();
     else world.clock.after(exit.afterMs, end);
-  });
+  };
+  // A delay that is not this function's own ends in `delayStart`.
+  const mayStart = (): boolean =>
+    !world.outages ||
+    task.desiredState !== 'running' ||
+    ((delayMs > 0 || !task.isDelayed) && hasSession(world, cluster, task));
+  world.clock.after(START_MS + delayMs, () => runWhen(world, mayStart, start));
 };
 
 const countTasksByNode = (cluster: Cluster, service?: Service): Map<string | undefined, number> => {
@@ -270,6 +349,7 @@ const createTask = (world: World, cluster: Cluster, service: Service, slot: numb
 
 const isStopping = (cluster: Cluster, task: Task): boolean =>
   task.desiredState !== 'running' &&
+  !task.isLost &&
   !TERMINAL_STATES.has(task.state) &&
   cluster.nodes.get(task.nodeId ?? '')?.state === 'ready';
 
@@ -279,7 +359,11 @@ const isStopping = (cluster: Cluster, task: Task): boolean =>
  */
 const getRestartDelayMs = (service: Service, history: readonly Task[]): number | null => {
   const last = history.at(-1);
-  const exited = history.filter((task) => SELF_EXITED_STATES.has(task.state) && isUpToDate(service, task));
+  // The replacement of a lost replica is a restart too, and uses up an attempt.
+  const exited = history.filter(
+    (task) =>
+      (SELF_EXITED_STATES.has(task.state) || (task.isLost && task.slot > 0)) && isUpToDate(service, task),
+  );
   if (last === undefined || !exited.includes(last)) return 0;
   const policy = getObject(getObject(service.spec, 'TaskTemplate'), 'RestartPolicy');
   const condition = getString(policy, 'Condition') || 'any';
@@ -290,6 +374,35 @@ const getRestartDelayMs = (service: Service, history: readonly Task[]): number |
   if (maxAttempts > 0 && exited.length > maxAttempts) return null;
   return policy.Delay === undefined ? DEFAULT_POLICY_DELAY_MS : getNumber(policy, 'Delay') / 1e6;
 };
+
+/** The delay also runs while the task is pending (swarmkit orchestrator/restart, `DelayStart`). */
+const delayStart = (
+  world: World,
+  cluster: Cluster,
+  task: Task,
+  delayMs: number,
+  old: Task | undefined,
+): void => {
+  const createdAtMs = world.clock.nowMs();
+  const isDue = (): boolean => {
+    const waitedMs = world.clock.nowMs() - createdAtMs;
+    return waitedMs >= delayMs && (!old || !isStopping(cluster, old) || waitedMs >= OLD_TASK_TIMEOUT_MS);
+  };
+  task.isDelayed = true;
+  runWhen(world, isDue, () => {
+    task.isDelayed = false;
+  });
+};
+
+/** Whether the task keeps running until the update policy replaces it. */
+const awaitsReplacement = (world: World, cluster: Cluster, service: Service, task: Task): boolean =>
+  isDisplaced(cluster, service, task) ||
+  (world.outages !== undefined &&
+    getString(getObject(service.spec, 'UpdateConfig'), 'Order') === 'start-first' &&
+    task.slot > 0 &&
+    task.state === 'running' &&
+    task.desiredState === 'running' &&
+    !isUpToDate(service, task));
 
 const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: readonly Task[]): void => {
   service.slots = resizeSlots([...(service.slots ?? [])], getServiceSlots(service).total, tasks);
@@ -302,15 +415,18 @@ const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: read
   for (const slot of service.slots) {
     const history = tasks.filter((task) => task.slot === slot);
     const [running, surplus] = history.filter((task) => task.desiredState === 'running');
-    if (running && surplus && !isDisplaced(cluster, service, running)) stopTask(world, cluster, surplus);
+    if (running && surplus && !awaitsReplacement(world, cluster, service, running))
+      stopTask(world, cluster, surplus);
     for (const task of [running, surplus])
       if (task?.desiredState === 'running' && ['pending', 'new'].includes(task.state) && !task.isDropped)
         placeTask(world, cluster, service, task);
     // The replacement starts only after the old task has stopped, unless its node is lost.
-    if (running || history.some((task) => isStopping(cluster, task))) continue;
+    if (running || (!world.outages && history.some((task) => isStopping(cluster, task)))) continue;
     const delayMs = getRestartDelayMs(service, history);
-    if (delayMs !== null)
-      placeTask(world, cluster, service, createTask(world, cluster, service, slot), delayMs);
+    if (delayMs === null) continue;
+    const replacement = createTask(world, cluster, service, slot);
+    if (world.outages) delayStart(world, cluster, replacement, delayMs, history.at(-1));
+    placeTask(world, cluster, service, replacement, world.outages ? 0 : delayMs);
   }
 };
 
@@ -321,13 +437,14 @@ const replaceDisplacedTasks = (world: World, cluster: Cluster, service: Service,
     tasks.filter((task) => task.slot === slot && task.desiredState === 'running');
   for (const slot of service.movingSlots) {
     const [old, replacement = old] = listDesired(slot);
-    if (!old || replacement?.state !== 'running' || isDisplaced(cluster, service, replacement)) continue;
+    if (!old || replacement?.state !== 'running' || awaitsReplacement(world, cluster, service, replacement))
+      continue;
     if (old !== replacement) stopTask(world, cluster, old);
     service.movingSlots.delete(slot);
     service.nextMoveAtMs = world.clock.nowMs() + getNumber(config, 'Delay') / 1e6;
   }
   if (service.movingSlots.size > 0 || world.clock.nowMs() < service.nextMoveAtMs) return;
-  const displaced = tasks.filter((task) => isDisplaced(cluster, service, task));
+  const displaced = tasks.filter((task) => awaitsReplacement(world, cluster, service, task));
   const parallelism = config.Parallelism === undefined ? 1 : getNumber(config, 'Parallelism');
   for (const task of displaced.slice(0, parallelism || displaced.length)) {
     service.movingSlots.add(task.slot);
@@ -381,7 +498,13 @@ export const reschedule = (world: World, cluster: Cluster, changedService?: Serv
           isDisplaced(cluster, service, task) ||
           isJobOnDrainedNode ||
           waitsOnDrainedNode);
-      if (!mayStay || isOutdated) stopTask(world, cluster, task);
+      if (mayStay && (!isOutdated || (world.outages && awaitsReplacement(world, cluster, service, task))))
+        continue;
+      if (world.outages && node?.state === 'down') task.isLost = true;
+      // The constraint enforcer reacts to the write of an active node, not of a service.
+      const isEnforced = !mayStay && !changedService && node?.spec.Availability === 'active';
+      if (world.outages && isEnforced && !task.isLost) rejectTask(world, cluster, task);
+      else stopTask(world, cluster, task);
     }
     if (!service.isPaused) replaceDisplacedTasks(world, cluster, service, tasks);
     if (isGlobal(service)) fillNodes(world, cluster, service, tasks);

@@ -56,6 +56,16 @@ const getDesiredState = ({ desiredState, isDelayed, jobIteration, state }: Task)
   return isJobTask ? 'complete' : desiredState;
 };
 
+/** The states with which a node reports that a container has exited. */
+const exitedStates: ReadonlySet<string> = new Set(['complete', 'shutdown', 'failed']);
+
+/** A task that the managers have orphaned or rejected keeps the last report of its node. */
+const toContainerStatus = (task: Task): JsonObject => ({
+  ContainerID: getContainerId(task),
+  PID: exitedStates.has(task.state) ? 0 : 1_000 + Number.parseInt(getContainerId(task).slice(0, 4), 16),
+  ExitCode: getTaskExitCode(task),
+});
+
 const toTaskJson = (task: Task): JsonObject => ({
   ID: task.id,
   Version: { Index: task.versionIndex },
@@ -71,17 +81,12 @@ const toTaskJson = (task: Task): JsonObject => ({
     State: task.state,
     Message: task.message,
     ...(task.error ? { Err: task.error } : {}),
-    ...(statesWithContainer.has(task.state)
-      ? { ContainerStatus: { ContainerID: getContainerId(task), PID: 0, ExitCode: getTaskExitCode(task) } }
-      : {}),
+    ...(exitedStates.has(task.state) || task.startedAt ? { ContainerStatus: toContainerStatus(task) } : {}),
     PortStatus: task.state === 'running' ? getPortStatus(task) : {},
   },
   DesiredState: getDesiredState(task),
   ...(task.jobIteration === undefined ? {} : toIterationJson(task.jobIteration)),
 });
-
-/** The states in which a task has or had a container. */
-const statesWithContainer: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed']);
 
 const findService = (cluster: Cluster, ref: string): Service => {
   const services = [...cluster.services.values()];

@@ -20,6 +20,7 @@ import { handleNodeOffline, handleNodeOnline, isLockedAfterRestart, lockMembersh
 import { copySwarmState, eraseDisk, renameEngine } from './machine-identity.ts';
 import type { Availability, Engine, NodeState, Role, Transition, World } from './model.ts';
 import { isReachable } from './nodes.ts';
+import { type SimulatedOutages, simulateOutages } from './outages.ts';
 import { type SimulatedOverlay, simulateOverlay } from './overlay.ts';
 import { type SimulatedPorts, simulatePorts } from './ports.ts';
 
@@ -125,6 +126,11 @@ export type SimulatedWorld = {
   createTaskVolumes(): void;
   /** Lets engines gossip, and returns the network that agents need for probes. */
   simulateOverlay(): SimulatedOverlay;
+  /**
+   * Makes tasks stop and restart as in SwarmKit: a node stops its tasks only while it reaches the leader, and a
+   * replacement does not wait for the task of a Down node. Otherwise a disconnected node stops its tasks at once.
+   */
+  simulateOutages(): SimulatedOutages;
   /** Returns the ports on which agents test each other before a join. */
   simulatePorts(): SimulatedPorts;
   /** Drops a task from the history, as Docker does at its retention limit. */
@@ -401,6 +407,7 @@ export const createWorld = ({
       world.createsTaskVolumes = true;
     },
     simulateOverlay: () => simulateOverlay(world),
+    simulateOutages: () => simulateOutages(world),
     simulatePorts: () => simulatePorts(world),
     hold: (transition) => {
       world.held.add(transition);
