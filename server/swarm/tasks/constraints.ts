@@ -2,7 +2,7 @@
 // pure.
 
 import { BlockList, isIP, isIPv4 } from 'node:net';
-import { followsPin, getPinnedName, toPinConstraint } from '../../../shared/service-pins.ts';
+import { followsPin, getPinnedName, isPinValue, toPinConstraint } from '../../../shared/service-pins.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { type Predicate, predicate } from './predicate.ts';
 
@@ -59,12 +59,16 @@ export const parseConstraint = (text: string): Constraint | null => {
   return operator === undefined ? null : { key, isEqual: operator === '==', value };
 };
 
-/** Values are compared case-insensitively. An unknown key matches no node, with either operator. */
+/**
+ * Values are compared case-insensitively. An unknown key matches no node, with either operator. Unlike in Swarm, a
+ * pin's constraint also matches a held pin, because a hold only delays the task.
+ */
 export const createConstraintMatcher = (text: string): ((node: NodeObservation) => boolean) => {
   const constraint = parseConstraint(text);
   if (!constraint) return () => true;
   const { key, isEqual, value } = constraint;
   if (key.toLowerCase() === 'node.ip') return (node) => isAddressIn(node.status.address, value) === isEqual;
+  if (getPinnedName(text) !== null) return (node) => isPinValue(getAttribute(node, key));
   const expected = value.toLowerCase();
   return (node) => {
     const actual = getAttribute(node, key);
