@@ -33,7 +33,7 @@ import { createReadUsage } from './observe/usage.ts';
 import type { Statfs } from './observe/usage-disks.ts';
 import { createUsageReporter } from './observe/usage-report.ts';
 import { watchEvents } from './observe/watch.ts';
-import { openOrderStore } from './pins/order.ts';
+import { openPinHolds } from './pins/open.ts';
 import { createChannels } from './streams/channels.ts';
 import { readLogs } from './streams/read-logs.ts';
 import { runInTask } from './streams/run-in-task.ts';
@@ -95,9 +95,11 @@ export async function startAgent({
   const engineTrace = createEngineTrace();
   const engine = createEngine({ socketPath: config.dockerSocket, called: engineTrace.recordCall });
   const engineStart = createEngineStartObserver({ engine, socketPath: config.dockerSocket, clock });
-  const pinHoldOrders = openOrderStore({
+  const pinHolds = openPinHolds({
     folder: config.stateFolder,
     isAllowed: config.allow.has('HoldPins'),
+    engine,
+    clock,
     log,
   });
   const observe = createHostObserver({
@@ -115,7 +117,7 @@ export async function startAgent({
     hostname: config.hostname,
     observeOverlay: createOverlayObserver({ engine, network, clock }),
     observeEngineStart: engineStart.observe,
-    getPinHoldNodeId: () => pinHoldOrders.get()?.nodeId,
+    getPinHoldNodeId: pinHolds.getNodeId,
     bootId: config.bootId,
   });
   const serviceRules = createServiceRules({
@@ -140,7 +142,7 @@ export async function startAgent({
       lastRead,
       serviceRules,
       update: createUpdateAgent(config),
-      startPinHolds: ({ cluster, nodeId }) => pinHoldOrders.save({ cluster, nodeId }),
+      startPinHolds: pinHolds.start,
       clock,
       volumeDeps,
       network,
@@ -171,7 +173,7 @@ export async function startAgent({
     log,
   });
   /** The order determines which component sends first after attaching. */
-  const components = [reporter, commands, witness, usageReporter, channels];
+  const components = [reporter, pinHolds, commands, witness, usageReporter, channels];
 
   const stopping = new AbortController();
   let session: Session | undefined;
@@ -205,6 +207,7 @@ export async function startAgent({
     onCommand: commands.receive,
     onHead: witness.receive,
     onChannel: channels.receive,
+    onRefused: pinHolds.onRefused,
     onDetached: () => {
       session = undefined;
       for (const component of components) component.detached();
@@ -218,10 +221,12 @@ export async function startAgent({
     clock,
     lastRead,
     onOpen: (ended) => {
+      pinHolds.onGap();
       void engineStart.onEventStreamOpen(ended);
       // The agent or its engine has just started, perhaps after a crash in the middle of a copy.
       if (config.allow.has('RemoveVolumeCopy')) void holders.removeOrphans().catch(() => {});
     },
+    onEvent: pinHolds.onEvent,
     onBreak: reporter.onEventStreamEnd,
     onNotice: async (notice) => {
       // Without a connection the notice is dropped, because the server reads everything again on reconnect.
@@ -234,6 +239,7 @@ export async function startAgent({
 
   const stop = async (graceMs: number): Promise<void> => {
     await Promise.race([commands.stop(), new Promise((resolve) => setTimeout(resolve, graceMs).unref())]);
+    pinHolds.stop();
     reporter.stop();
     stopping.abort();
     // Wait for the channels, so that no program in a task outlives the agent that can terminate it.

@@ -23,6 +23,10 @@ export const failpointNames = [
   'command.reported',
   'command.confirmed',
   'report.beforeSend',
+  'pins.beforeJournal',
+  'pins.journaled',
+  'pins.written',
+  'pins.reported',
 ] as const;
 
 export const { armFailpoints, failpoint } = createFailpoints('SKEP_AGENT_FAILPOINTS', failpointNames);

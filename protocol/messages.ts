@@ -7,6 +7,7 @@
 import * as z from 'zod/mini';
 import { channelMessageSchema } from './channel.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
+import { maxPinWritesPerRequest, pinWriteSchema } from './pin-writes.ts';
 import { reportSchema } from './report.ts';
 import { usageSchema } from './usage.ts';
 
@@ -291,6 +292,11 @@ export const agentRequests = {
   leave: {
     input: z.object({ requestId: stringSchema.check(z.maxLength(50)), deadlineSeconds: leaveDeadlineSchema }),
     answer: z.object({ hasLeft: z.boolean() }),
+  },
+  /** Reports holds and releases of pins. It may be repeated. Only a server that has sent HoldPins gets it. */
+  pinWrites: {
+    input: z.object({ writes: z.array(pinWriteSchema).check(z.maxLength(maxPinWritesPerRequest)) }),
+    answer: emptySchema,
   },
   /** Sends the latest effects in the agent's journal, without secrets, to a restored server. */
   recall: {

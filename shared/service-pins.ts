@@ -26,6 +26,20 @@ export const isPinHeld = (labels: Readonly<Record<string, string>>, serviceName:
 export const getPinnedNameOfLabel = ({ key, value }: { key: string; value: unknown }): string | null =>
   key.startsWith(labelPrefix) && isPinValue(value) ? key.slice(labelPrefix.length) : null;
 
+/** Returns null unless a change of a node holds or releases a pin. The name is in lower case. */
+export const toHoldChange = (change: {
+  path: string;
+  old?: unknown;
+  new?: unknown;
+}): { serviceName: string; action: 'hold' | 'release' } | null => {
+  const key = change.path.startsWith('labels.') ? change.path.slice('labels.'.length) : '';
+  const serviceName = getPinnedNameOfLabel({ key, value: change.new });
+  const isHold = change.new === heldPinLabelValue;
+  if (serviceName === null || !isPinValue(change.old) || isHold === (change.old === heldPinLabelValue))
+    return null;
+  return { serviceName, action: isHold ? 'hold' : 'release' };
+};
+
 export const withoutPinLabels = (labels: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => !isPinLabel(key)));
 

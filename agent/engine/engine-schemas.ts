@@ -247,5 +247,7 @@ export const eventSchema = z.object({
   Actor: z.object({ ID: z.string(), Attributes: labelsSchema }),
 });
 
+export type EngineEvent = z.infer<typeof eventSchema>;
+
 /** The body of an error response. */
 export const errorSchema = z.object({ message: z.string() });

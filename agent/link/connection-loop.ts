@@ -67,6 +67,7 @@ const maxRecalledCommands = 500;
  * @param newestHead - returns the newest stored audit log head
  * @param listJournaled - returns the journaled effects, oldest first
  * @param onAttached - awaited before the agent listens for commands
+ * @param onRefused - called with the failure code when the trusted server does not let the agent attach
  */
 export async function maintainConnection({
   servers,
@@ -83,6 +84,7 @@ export async function maintainConnection({
   onHead,
   onChannel,
   onDetached,
+  onRefused = () => {},
   recordStatus,
   log,
   signal,
@@ -103,6 +105,7 @@ export async function maintainConnection({
   /** @param size the length of the message in characters */
   onChannel: (message: ChannelPush, size: number) => void;
   onDetached: () => void;
+  onRefused?: (code: string | undefined) => void;
   recordStatus: RecordStatus;
   log: Log;
   signal: AbortSignal;
@@ -124,13 +127,12 @@ export async function maintainConnection({
   const attach = async (connection: Connection, opening: HandshakeContext, url: string): Promise<never> => {
     const { hostname, bootId, engineId } = await describe();
     const signature = identity.sign(formatAgentProof(opening, { bootId, engineId }));
-    const response = await connection.ask('attach', {
-      signature,
-      hostname,
-      bootId,
-      engineId,
-      head: newestHead(),
-    });
+    const response = await connection
+      .ask('attach', { signature, hostname, bootId, engineId, head: newestHead() })
+      .catch((error: unknown) => {
+        if (error instanceof ServerRefusalError) onRefused(error.code);
+        throw error;
+      });
     connection.startHeartbeat(response.heartbeatSeconds * 1000);
     failures = 0;
     const membership = identity.membership();

@@ -6,7 +6,7 @@ import type { Clock } from '../../shared/clock.ts';
 import { parseJson } from '../../shared/json.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
-import { eventSchema } from '../engine/engine-schemas.ts';
+import { type EngineEvent, eventSchema } from '../engine/engine-schemas.ts';
 import type { NodeCache } from '../engine/node-cache.ts';
 import { readLines } from '../engine/read-lines.ts';
 import type { Log } from '../log.ts';
@@ -31,6 +31,7 @@ const maxConcurrentReads = 8;
  * @param onOpen - called for each new stream, with a signal that aborts at its end
  * @param onBreak - called when the stream ends. A stopping engine ends its streams while it still responds to
  * other requests.
+ * @param onEvent - called at once for every event, also for those that the agent has caused
  * @param onNotice - resolves when the server has the notice. The same node is not read again before that.
  */
 export async function watchEvents({
@@ -39,6 +40,7 @@ export async function watchEvents({
   onNotice,
   onOpen = () => {},
   onBreak = () => {},
+  onEvent = () => {},
   log,
   signal,
   clock,
@@ -48,6 +50,7 @@ export async function watchEvents({
   onNotice: (notice: RequestInput<'notice'>) => Promise<void>;
   onOpen?: (ended: AbortSignal) => void;
   onBreak?: () => void;
+  onEvent?: (event: EngineEvent) => void;
   log: Log;
   signal: AbortSignal;
   clock: Clock;
@@ -107,6 +110,7 @@ export async function watchEvents({
   const handleLine = (line: string): void => {
     const event = eventSchema.safeParse(parseJson(line));
     if (!event.success) return;
+    onEvent(event.data);
     const { Type: type, Actor: actor, scope } = event.data;
     if (type === 'node') {
       if (!lastRead.consumeOwnEvent(actor.ID)) onNodeEvent(actor.ID);

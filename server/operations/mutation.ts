@@ -9,6 +9,7 @@ export type ActionName =
   | MutationName
   | 'addAutomaticPin'
   | 'finishMove'
+  | 'orderPinHolds'
   | 'removeAutomaticPin'
   | 'removeEphemeralHost'
   | 'removeTemporaryChanges'

@@ -11,6 +11,7 @@ import type { Seal } from '../platform/seal.ts';
 import { createApprovalStore } from './approvals/store.ts';
 import { createGapRecovery } from './clusters/changes/gap-recovery.ts';
 import { startMembershipBackfill } from './clusters/changes/past-joins.ts';
+import { createPinWrites } from './clusters/changes/pin-writes.ts';
 import { createClusterPublisher } from './clusters/changes/publish.ts';
 import type { ClusterDeps } from './clusters/deps.ts';
 import { createLeaderlessGuard } from './clusters/health/leaderless.ts';
@@ -104,7 +105,8 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     onRecorded: (findings): Promise<void> => outages.noteGapFindings(findings),
     clock,
   });
-  const publish = createClusterPublisher({ clusters, hosts, audit, gapRecovery, clock });
+  const pinWrites = createPinWrites(hosts);
+  const publish = createClusterPublisher({ clusters, hosts, audit, gapRecovery, pinWrites, clock });
   const recordReadError = createRecordReadError({ clusters, clock, log });
   const read = createClusterReader({ clusters, managers, listCluster, publish, recordReadError, clock });
   trackMemberships({ hosts, clusters, log });
@@ -218,6 +220,7 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     approvals,
     boundVolumes,
     pins,
+    pinWrites,
     versions,
     lastKnown,
     services: readServices,

@@ -87,6 +87,7 @@ import type { MoveDeps } from '../features/storage/move/deps.ts';
 import { finishMoveAction } from '../features/storage/move/finish.ts';
 import { moveServiceAction } from '../features/storage/move/move.ts';
 import { createMovePlanner } from '../features/storage/move/planner.ts';
+import { orderPinHoldsAction } from '../features/storage/pin-holds/order-action.ts';
 import { removeStaleVolumeAction } from '../features/storage/volumes/remove-stale.ts';
 import { forgetHostAction, releaseHostAction, renameHostAction, revokeHostAction } from '../hosts/actions.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
@@ -307,6 +308,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     pinServiceAction(deps),
     unpinServiceAction(deps),
     ...createAutomaticPinActions(deps),
+    orderPinHoldsAction(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
     withAutomaticPins(deps, withSyncChecks(deps, deployStackAction(deps)), listPinsInStackFile),

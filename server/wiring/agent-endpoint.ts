@@ -2,6 +2,7 @@
 
 import { createSourceAddressReader } from '../api/source-address.ts';
 import { createLeaveHandler } from '../features/machines/ephemeral/leave-requests.ts';
+import { recordPinWrites } from '../features/storage/pin-holds/record-writes.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
 import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
 import { createRecordReport } from '../hosts/agents/record-report.ts';
@@ -27,6 +28,7 @@ export const wireAgentEndpoint = ({
     recordReport: createRecordReport({ ...deps, onStored: swarm.outages.noteReport }),
     restoreDetector: createRestoreDetector({ ...deps, onOlder: onRestoreDetected }),
     notice: swarm.notice,
+    recordPinWrites: recordPinWrites.bind(null, { ...deps, ...swarm }),
     usage: features.usage.record,
     term: db.term,
     traces: telemetry.isTracing,

@@ -10,6 +10,7 @@ const irregularVerbs: ReadonlyMap<string, readonly [doing: string, done: string]
   ['find', ['finding', 'found']],
   ['forget', ['forgetting', 'forgot']],
   ['give', ['giving', 'gave']],
+  ['hold', ['holding', 'held']],
   ['make', ['making', 'made']],
   ['pin', ['pinning', 'pinned']],
   ['read', ['reading', 'read']],

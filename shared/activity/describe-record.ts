@@ -63,7 +63,12 @@ export const mayBeRecovered = ({ action }: { action: string }): boolean =>
 
 const withOccurrence = (record: DescribedRecord, { text, values }: Description): Description => {
   const occurredAt = mayBeRecovered(record) && getInputText(record, 'occurredAt');
-  const note = occurredAt && `happened at ${formatTime(occurredAt)}, during a gap`;
+  // An agent may report a hold of pins much later.
+  const journaledAt = record.phase === 'OBSERVED' && getInputText(record, 'journaledAt');
+  const note = occurredAt
+    ? `happened at ${formatTime(occurredAt)}, during a gap`
+    : journaledAt &&
+      `at ${formatTime(journaledAt)}${record.input?.isConfirmed === false ? ', result unknown' : ''}`;
   return { text, values: [values, note].filter(Boolean).join('; ') };
 };
 

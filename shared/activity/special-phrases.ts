@@ -1,4 +1,5 @@
 // The phrases that need more than the names of their targets.
+import { formatNames } from '../format-names.ts';
 import { formatEnum } from '../wording.ts';
 import {
   fillTargets,
@@ -212,3 +213,12 @@ export const redeliver: Phrase = ({ targets }) => {
   const [, webhook, type] = /^(.+) (\S+)$/s.exec(targets[0]?.name ?? '') ?? [];
   return webhook ? `resend the message ${type} to the webhook ${webhook}` : 'resend a webhook message';
 };
+
+export const withPins =
+  (verb: 'hold' | 'release'): Phrase =>
+  (request) => {
+    const services = request.input?.services;
+    const names = Array.isArray(services) ? services.map(String) : [];
+    const pins = `the ${names.length === 1 ? 'pin' : 'pins'}${names.length === 0 ? '' : ` of ${formatNames(names, 3)}`}`;
+    return `${verb} ${pins} ${fillTargets('on {node}', request)}`;
+  };

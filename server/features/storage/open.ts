@@ -7,6 +7,7 @@ import { createAutomaticPinState } from './automatic-pins/state.ts';
 import { startAutomaticPins } from './automatic-pins/watch.ts';
 import { startMoveFinisher } from './move/finish.ts';
 import { openMoveStore } from './move/store.ts';
+import { startPinHoldOrders } from './pin-holds/order-watch.ts';
 
 export const openStorage = async (deps: FeatureDeps) => {
   const moves = await openMoveStore(deps.db, deps.wasRestored);
@@ -15,7 +16,7 @@ export const openStorage = async (deps: FeatureDeps) => {
     services: { moves, automaticPins },
     start: (operations: Operations): Stop => {
       const allDeps = { ...deps, moves, automaticPins, find: deps.findNodes, operations: () => operations };
-      const stops = [startMoveFinisher(allDeps), startAutomaticPins(allDeps)];
+      const stops = [startMoveFinisher(allDeps), startAutomaticPins(allDeps), startPinHoldOrders(allDeps)];
       return () => Promise.all(stops.map((stop) => stop()));
     },
   };

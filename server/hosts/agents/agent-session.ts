@@ -20,6 +20,7 @@ import {
   type RequestResult,
   type Welcome,
 } from '../../../protocol/messages.ts';
+import type { PinWrite } from '../../../protocol/pin-writes.ts';
 import { heartbeatSeconds } from '../../../protocol/timing.ts';
 import type { Usage } from '../../../protocol/usage.ts';
 import type { Clock } from '../../../shared/clock.ts';
@@ -114,6 +115,7 @@ export type AgentSessionDeps = {
   denials: Denials;
   restoreDetector: RestoreDetector;
   notice: (hostId: string, notice: Notice) => Promise<void>;
+  recordPinWrites: (hostId: string, writes: readonly PinWrite[]) => Promise<void>;
   /** @returns the milliseconds until the agent should report its usage again. */
   usage: (hostId: string, usage: Usage) => number;
   admission: AgentAdmission;
@@ -146,6 +148,7 @@ export const createAgentSessionFactory = ({
   denials,
   restoreDetector,
   notice,
+  recordPinWrites,
   usage,
   admission,
   generation,
@@ -320,6 +323,10 @@ export const createAgentSessionFactory = ({
           return {};
         },
         leave: (input) => requestLeave(requireAttached(), input),
+        pinWrites: async ({ writes }) => {
+          await recordPinWrites(requireAttached().hostId, writes);
+          return {};
+        },
         recall: async ({ commands: reported }) => {
           const recalled = reported.slice(-maxRecalled).map(({ at, args = null, ...command }) => ({
             ...command,

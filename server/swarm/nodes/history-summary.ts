@@ -6,7 +6,7 @@ import { formatOldNode } from '../../../shared/activity/phrase.ts';
 import { formatMember } from '../../../shared/activity/special-phrases.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
 import { formatNames } from '../../../shared/format-names.ts';
-import { getPinnedNameOfLabel, withoutPinLabels } from '../../../shared/service-pins.ts';
+import { getPinnedNameOfLabel, toHoldChange, withoutPinLabels } from '../../../shared/service-pins.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
 import type { ParentOperation } from './history-parent.ts';
@@ -59,6 +59,8 @@ const describePin = ({ machineName, action, change }: DescribedEntry): string | 
   const key = change.path.slice('labels.'.length);
   const service = action && getPinnedNameOfLabel({ key, value: change.new ?? change.old });
   if (!service) return null;
+  const hold = toHoldChange(change);
+  if (hold) return `${hold.action === 'hold' ? 'held' : 'released'} the pin of ${service} on ${machineName}`;
   return change.new == null
     ? `unpinned ${service} from ${machineName}`
     : `pinned ${service} to ${machineName}`;

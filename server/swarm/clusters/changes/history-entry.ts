@@ -143,6 +143,19 @@ export const readCauses = async (
   return rows.map(({ actorJson, ...cause }) => ({ ...cause, actor: JSON.parse(actorJson) }));
 };
 
+/** Returns who made the last change that was seen with this version of a node. */
+export const readActorOfVersion = async (
+  sql: PreparedRead,
+  nodeId: string,
+  version: number,
+): Promise<Actor | null> => {
+  const [row] = await sql.all<{ actorJson: string }>(
+    'SELECT "actorJson" FROM "NodeChange" WHERE "nodeId" = ? AND "version" = ? ORDER BY "seq" DESC LIMIT 1',
+    [nodeId, version],
+  );
+  return row ? JSON.parse(row.actorJson) : null;
+};
+
 /** The entry of a join has the requested settings. If the join fails before it has set them, this replaces them. */
 export const correctJoinSettings = (sql: PreparedWrite, nodeId: string, settings: JoinSettings): void =>
   sql.run(

@@ -9,6 +9,7 @@ import type { Attribution } from './attribution.ts';
 import { isUserChange, type NodeDifference } from './compare.ts';
 import { externalCause } from './history-entry.ts';
 import { type AttributedChange, describeJoin } from './node-changes.ts';
+import type { PinWrites } from './pin-writes.ts';
 
 /** Who caused a node's difference. `undecided` means that a join is recorded later, if at all. */
 export type NodeAttribution = {
@@ -37,8 +38,12 @@ const removed: Change = { path: 'node', old: 'present', new: null };
 export const createNodeAttributor = ({
   hosts,
   wasOmittedFromFirstRead,
+  pinWrites,
   clock,
-}: Pick<ClusterDeps, 'hosts' | 'clock'> & { wasOmittedFromFirstRead: (nodeId: string) => boolean }) => {
+}: Pick<ClusterDeps, 'hosts' | 'clock'> & {
+  pinWrites: PinWrites;
+  wasOmittedFromFirstRead: (nodeId: string) => boolean;
+}) => {
   const unreportedSince = new LRUCache<string, number>({ max: maxUnreportedNodes });
   /**
    * Managers list a node shortly before its agent reports it. The node is published after that report, so that its
@@ -70,10 +75,11 @@ export const createNodeAttributor = ({
   }
 
   function attributeNode(
-    { kind, after: node, changes }: NodeDifference,
+    difference: NodeDifference,
     attribution: Attribution,
     cluster: Cluster,
   ): NodeAttribution {
+    const { kind, after: node, changes } = difference;
     const subjectId = node.id;
     if (kind === 'ADDED') return attributeJoin(node, attribution, cluster);
     if (kind === 'REMOVED') {
@@ -82,10 +88,13 @@ export const createNodeAttributor = ({
       const entries: AttributedChange[] = [{ ...removal, change: 'REMOVED' }];
       return { operationId, undecided: false, external: operationId === null ? [removed] : [], entries };
     }
-    const entries = changes
-      .filter(isUserChange)
-      .map((change) => ({ change, ...attribution.explainChange({ ...change, subjectId }) }));
-    const external = entries.flatMap(({ change, cause }) => (cause.operationId === null ? [change] : []));
+    const entries = changes.filter(isUserChange).map((change) => {
+      const explanation = attribution.explainChange({ ...change, subjectId });
+      const holdCause =
+        explanation.cause === externalCause ? pinWrites.explain(cluster, difference, change) : null;
+      return { change, ...explanation, ...(holdCause && { cause: holdCause }) };
+    });
+    const external = entries.flatMap(({ change, cause }) => (cause === externalCause ? [change] : []));
     return {
       operationId: entries.findLast(({ cause }) => cause.operationId !== null)?.cause.operationId ?? null,
       undecided: false,

@@ -20,6 +20,7 @@ import {
 } from './compare.ts';
 import type { GapRecovery } from './gap-recovery.ts';
 import { createNodeAttributor } from './node-attribution.ts';
+import type { PinWrites } from './pin-writes.ts';
 import { recordNodeDifference } from './record-differences.ts';
 import { createUnnamedNodeFilter } from './unnamed-nodes.ts';
 
@@ -57,12 +58,14 @@ export const createClusterPublisher = ({
   hosts,
   audit,
   gapRecovery,
+  pinWrites,
   clock,
 }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'audit' | 'clock'> & {
   gapRecovery: GapRecovery;
+  pinWrites: PinWrites;
 }): ClusterPublisher => {
   const { omitUnnamedNodes, wasOmittedFromFirstRead } = createUnnamedNodeFilter(clock);
-  const attributor = createNodeAttributor({ hosts, wasOmittedFromFirstRead, clock });
+  const attributor = createNodeAttributor({ hosts, wasOmittedFromFirstRead, pinWrites, clock });
   const nodeReadTimes = new Map<string, Date>();
   const deps: ApplyReadDeps = { hosts, audit, clock, gapRecovery, attributor, nodeReadTimes };
 

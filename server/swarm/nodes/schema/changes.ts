@@ -51,7 +51,8 @@ const NodeChangeRef = builder.objectRef<NodeChangeEntry>('NodeChange').implement
     operation: t.field({
       type: OperationRef,
       nullable: true,
-      description: 'The operation as it is now. It may still be running. Null for a change with docker.',
+      description:
+        'The operation as it is now. It may still be running. Null for a change with docker, and for a pin that an agent has held or released.',
       extensions: { cost: 20 },
       resolve: ({ operationId }, _, { operations }) =>
         operationId === null ? null : operations.find(operationId),

@@ -1,5 +1,6 @@
 // The nodeChanged subscription and the Node.events field.
 
+import { toHoldChange } from '../../../../shared/service-pins.ts';
 import { type Actor, externalActor } from '../../../audit/actor.ts';
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, toEnumValues, withPermission } from '../../../graphql/builder.ts';
@@ -15,7 +16,7 @@ import { findVisibleOperation } from '../../../operations/schema/visible-operati
 import type { StoredEvent } from '../../../platform/events/event.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
 import { isUserChange } from '../../clusters/changes/compare.ts';
-import { readCauses } from '../../clusters/changes/history-entry.ts';
+import { readActorOfVersion, readCauses } from '../../clusters/changes/history-entry.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
 import { type FilterableNode, matchesNodeFilter } from '../list.ts';
 import { type NodeView, toNodeView } from '../node.ts';
@@ -33,7 +34,11 @@ const findActor = async (
     const joins = await readCauses(context.db.sql, node.id, 'JOINED');
     return joins.findLast(({ action }) => action !== 'recoverCluster')?.actor ?? null;
   }
-  return kind === 'REMOVED' || changes.some(isUserChange) ? externalActor : null;
+  const userChanges = changes.filter(isUserChange);
+  // An agent holds and releases pins without an operation.
+  if (userChanges.length > 0 && userChanges.every((change) => toHoldChange(change)))
+    return (await readActorOfVersion(context.db.sql, node.id, node.version)) ?? externalActor;
+  return kind === 'REMOVED' || userChanges.length > 0 ? externalActor : null;
 };
 
 const NodeEvent = builder

@@ -1,0 +1,82 @@
+// Decides whether to hold or release one pin on a node that is not Down. All functions are pure.
+//
+// Swarm does not wait for the old task of a node that was Down, and waits only a minute for that of an update
+// (swarmkit manager/orchestrator/restart). While a pin is held, no node matches it, so the replacement stays pending.
+
+/** A task on the node. The states are Docker's. */
+export type PinTask = {
+  id: string;
+  state: string;
+  desiredState: string;
+  /** Whether the node last reported a process for it. */
+  hasProcess: boolean;
+  graceMs: number;
+};
+
+export type PinFacts = {
+  isHeld: boolean;
+  /** The tasks of the pin's service on this node. */
+  tasks: readonly PinTask[];
+  isUpdating: boolean;
+  allowsConcurrentWriters: boolean;
+  /** Whether a task of a removed service is still stopping on the node. That service may have had the pin's name. */
+  hasRemovedWriter: boolean;
+  /** The service's stop grace period. */
+  graceMs: number;
+  /** `event`: Docker has just reported the node Down. `gap`: such an event may have been missed. */
+  downEvidence: 'event' | 'gap' | null;
+  /** For how long the node has been seen Ready with this pin held. */
+  heldForMs: number;
+  /** For how long the service has been seen with an old task that still runs. */
+  stoppingForMs: number;
+};
+
+/** `watch` means that the answer can change without an event. */
+export type PinDecision = 'hold' | 'release' | 'watch' | 'none';
+
+/** Docker stops a task on an overlay network two seconds late, and a loaded node receives the order later. */
+const stopMarginMs = 10_000;
+/** With those two seconds, a stop with this grace period can outlast Swarm's wait. */
+const slowGraceMs = 58_000;
+const slowStopHoldMs = 55_000;
+
+const stoppedStates = new Set(['shutdown', 'complete', 'failed']);
+const endedStates = new Set([...stoppedStates, 'rejected', 'orphaned', 'remove']);
+
+const isLive = ({ state }: PinTask): boolean => !endedStates.has(state);
+
+/** Whether the task is meant to stop, and has not. */
+export const isOldWriter = (task: PinTask): boolean =>
+  isLive(task) && ['shutdown', 'remove'].includes(task.desiredState);
+
+const isStartedReplacement = (task: PinTask): boolean =>
+  !isOldWriter(task) && ['starting', 'running'].includes(task.state);
+
+/** The managers set these states without asking the node, so the container may still run. */
+const isUnconfirmed = ({ state, hasProcess }: PinTask): boolean =>
+  state === 'orphaned' || (state === 'rejected' && hasProcess);
+
+/** Swarm deletes the oldest tasks first, so a stopped task also shows that no later one was deleted. */
+const provesStop = (tasks: readonly PinTask[]): boolean =>
+  tasks.some(({ state }) => stoppedStates.has(state)) && !tasks.some(isUnconfirmed);
+
+const planRelease = ({ tasks, hasRemovedWriter, graceMs, heldForMs }: PinFacts): PinDecision => {
+  if (tasks.some(isOldWriter)) return 'watch';
+  if (provesStop(tasks)) return 'release';
+  const maxGraceMs = Math.max(graceMs, ...tasks.map((task) => task.graceMs));
+  return !hasRemovedWriter && heldForMs >= maxGraceMs + stopMarginMs ? 'release' : 'watch';
+};
+
+const planHold = (facts: PinFacts): PinDecision => {
+  const { tasks, isUpdating, downEvidence, stoppingForMs } = facts;
+  // A hold makes Swarm reject every current task of the service on the node.
+  const canHold = tasks.some(isOldWriter) && !tasks.some(isStartedReplacement);
+  // An ordinary update looks like a return from Down, but Swarm waits for its old task.
+  if (canHold && (downEvidence === 'event' || (downEvidence === 'gap' && !isUpdating))) return 'hold';
+  const mayStopSlowly = tasks.some((task) => isLive(task) && task.graceMs >= slowGraceMs);
+  if (!isUpdating || !mayStopSlowly || facts.allowsConcurrentWriters) return 'none';
+  return canHold && stoppingForMs >= slowStopHoldMs ? 'hold' : 'watch';
+};
+
+export const planPin = (facts: PinFacts): PinDecision =>
+  facts.isHeld ? planRelease(facts) : planHold(facts);
