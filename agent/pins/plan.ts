@@ -5,7 +5,6 @@
 
 /** A task on the node. The states are Docker's. */
 export type PinTask = {
-  id: string;
   state: string;
   desiredState: string;
   /** Whether the node last reported a process for it. */

@@ -20,7 +20,6 @@ export type ServiceFacts = Omit<PinFacts, 'isHeld' | 'downEvidence' | 'heldForMs
 const statusSchema = z.object({ Status: z.object({ State: z.string() }) });
 
 const taskSchema = z.object({
-  ID: z.string(),
   ServiceID: z.nullish(z.string()),
   DesiredState: z.string(),
   Status: z.object({
@@ -49,10 +48,10 @@ export const readNodeTasks = async (
   nodeId: string,
 ): Promise<(PinTask & { serviceId: string })[]> =>
   (await engine.nodeTasks(nodeId)).flatMap((raw) => {
-    const { ID: id, ServiceID: serviceId, DesiredState: desiredState, Status, Spec } = taskSchema.parse(raw);
+    const { ServiceID: serviceId, DesiredState: desiredState, Status, Spec } = taskSchema.parse(raw);
     const hasProcess = (Status.ContainerStatus?.PID ?? 0) > 0;
     const graceMs = getGraceMs({ TaskTemplate: Spec });
-    return serviceId ? { id, serviceId, state: Status.State, desiredState, hasProcess, graceMs } : [];
+    return serviceId ? { serviceId, state: Status.State, desiredState, hasProcess, graceMs } : [];
   });
 
 const findService = (services: readonly EngineService[], name: string): EngineService | undefined =>

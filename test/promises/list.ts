@@ -19,7 +19,7 @@ export const corePromises: readonly ProductPromise[] = [
   {
     number: 1,
     statement:
-      'Skep records every change durably before it makes it. If it cannot record a change, it does not make it.',
+      'Skep records every change durably before it makes it. If it cannot record a change, it does not make it. The hold and release of a pin are recorded in the journal of the agent that makes them, and reach the audit log later.',
     tests: [
       {
         test: 'test/promises/recorded-first.test.ts',
@@ -38,6 +38,11 @@ export const corePromises: readonly ProductPromise[] = [
           find: 'if (!operation.isIntentDeferred) await appendIntent(tx, emit, stored);',
           replace: '',
         },
+      },
+      {
+        test: 'test/server/features/storage/pin-holds/records.slow.test.ts',
+        name: 'has journaled a hold before the engine is called, even if the agent dies right then',
+        broken: { file: 'agent/pins/write.ts', find: 'journal.begin(write);', replace: '' },
       },
       {
         test: 'test/server/platform/database.test.ts',

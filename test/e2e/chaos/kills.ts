@@ -8,11 +8,11 @@ import type { Clients } from './clients.ts';
 
 /**
  * Mutations do not reach these failpoints, which belong to migration, joins by install commands, enrolment
- * (test/e2e/restart/enrolment-killed.long.test.ts), syncs (sync-killed.long.test.ts) and alarm delivery
+ * (test/e2e/restart/enrolment-killed.long.test.ts), syncs (sync-killed.long.test.ts), holds of pins and alarm delivery
  * (test/server/features/monitoring/webhooks/killed.long.test.ts).
  */
 const excludedFailpoints =
-  /^(migration|enrolment|autoJoin|webhook|sync)\.|^link\.(beforeEnrol|enrolled|identityKept)/;
+  /^(migration|enrolment|autoJoin|webhook|sync|pins)\.|^link\.(beforeEnrol|enrolled|identityKept)/;
 export const serverKillpoints = serverFailpoints.filter((name) => !excludedFailpoints.test(name));
 export const agentKillpoints = agentFailpoints.filter((name) => !excludedFailpoints.test(name));
 /** How long to wait for a process to hit its failpoint before it is killed anyway. */

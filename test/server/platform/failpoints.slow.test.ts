@@ -11,6 +11,7 @@ import * as server from '../../../server/platform/failpoints.ts';
 import { at } from '../../support/at.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
 import { startGitServer } from '../../support/git/http-server.ts';
 import { startOperation, waitForAgents } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
@@ -143,6 +144,18 @@ describe('failpoints, on SIMULATED engines', () => {
           repository: 'infra',
           stacks: [{ stack: 'shop', paths: ['stack.yml'] }],
         });
+        const [manager, worker] = [at(system.members, 0), at(system.members, 1).host];
+        const engine = createEngineApi(manager.host);
+        const { ID, Version, Spec } = (await engine.nodes())[worker.hostname];
+        const Labels = { ...Spec.Labels, 'skep.pin.db': 'true' };
+        await engine.post(`/nodes/${ID}/update?version=${Version.Index}`, { ...Spec, Labels });
+        await worker.cut();
+        await until(
+          () => readLog(manager.agent.logPath).includes('"failpoint":"pins.reported"'),
+          'the pin is held',
+          60_000,
+        );
+        await worker.heal();
         await perform('sealAudit', { before: system.now().toISOString() });
         await system.server.stop();
         await system.server.start();

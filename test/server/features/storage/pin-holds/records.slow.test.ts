@@ -1,4 +1,7 @@
 // The order to hold pins, and each hold and release, are recorded with the cluster's protection as their actor.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../../support/at.ts';
 import { engines } from '../../../../support/engines.ts';
@@ -11,6 +14,8 @@ describe.skipIf(engines.kind === 'real')('the records of pin holds', { timeout: 
   let swarm: PinFixture;
   let outages: Outages;
   let home: string;
+  const folder = mkdtempSync(join(tmpdir(), 'skep-pin-holds-'));
+  const failpoints = join(folder, 'failpoints');
 
   const listRecords = async (...actions: string[]): Promise<string[]> => {
     const { auditLog } = await swarm.system.graphql(
@@ -19,7 +24,7 @@ describe.skipIf(engines.kind === 'real')('the records of pin holds', { timeout: 
     );
     return auditLog.edges
       .filter(({ node }: any) => node.phase !== 'INTENT')
-      .map(({ node }: any) => `${node.actor.name} ${node.summary.replace(/ \(at .*\)$/, '')}`)
+      .map(({ node }: any) => `${node.actor.name} ${node.summary.replace(/ \(at [^,]*\)$/, '')}`)
       .reverse();
   };
   const waitForRecords = (count: number, ...actions: string[]) =>
@@ -38,12 +43,19 @@ describe.skipIf(engines.kind === 'real')('the records of pin holds', { timeout: 
   ];
 
   beforeAll(async () => {
-    swarm = await startPinFixture();
+    const agentEnv = () => ({
+      SKEP_AGENT_ALLOW: 'default,services',
+      SKEP_AGENT_FAILPOINTS: `file:${failpoints}`,
+    });
+    swarm = await startPinFixture({ processes: 'all', agentEnv });
     outages = createOutages(swarm.system.machines);
     await swarm.deploy('shop', database('1'), withVolume);
     [home] = await swarm.findWorkers('shop_db');
   }, 120_000);
-  afterAll(() => swarm?.system.stop());
+  afterAll(async () => {
+    await swarm?.system.stop();
+    rmSync(folder, { recursive: true });
+  });
 
   it('orders the manager’s agent once, with the first pin', async () => {
     expect(await listRecords('orderPinHolds')).toEqual([]);
@@ -88,5 +100,19 @@ describe.skipIf(engines.kind === 'real')('the records of pin holds', { timeout: 
     ]);
     expect(await listRecords('orderPinHolds')).toHaveLength(1);
     expect(outages.listOverlaps()).toEqual([]);
+  });
+
+  it('has journaled a hold before the engine is called, even if the agent dies right then', async () => {
+    const { agent } = at(swarm.system.members, 0);
+    writeFileSync(failpoints, 'pins.written=kill');
+    const ended = agent.whenEnded();
+    await outages.cut(home);
+    await ended;
+    expect(outages.readPinLabel('shop_db', home)).toBe('held');
+    rmSync(failpoints);
+    await agent.start();
+    expect((await waitForRecords(5, 'holdPins', 'releasePins')).at(-1)).toMatch(
+      /^Cluster protection held the pin of shop_db on \S+ \(at .+, result unknown\)$/,
+    );
   });
 });
