@@ -18,6 +18,7 @@ import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
 import { toNodeReference } from '../nodes/node-reference.ts';
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { findRenamedNode } from '../nodes/renamed-node.ts';
+import { hasHeldPin } from '../tasks/constraints.ts';
 import { computeCapacities, isEligibleNode, type NodeCapacity } from '../tasks/placement.ts';
 import { type Cause, getTaskCause } from '../tasks/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../tasks/task-requirements.ts';
@@ -53,7 +54,7 @@ export type TaskExplainer = {
     stacks?: StackScope,
     removedServiceIds?: readonly (string | null)[],
   ): Placement;
-  /** Whether a node has room for one more task of the service. */
+  /** Whether Swarm could place one more task of the service now, which a held pin prevents. */
   hasFittingNode(clusterId: string, requirements: TaskRequirements, serviceId: string): boolean;
   /**
    * Counts the service's running tasks on nodes that these requirements exclude. The managers shut those
@@ -275,7 +276,9 @@ export const createTaskExplainer = ({
       const { nodes, excluded } = computePlacement(
         requirements,
         serviceId,
-        getClusterCache(clusterId).capacities,
+        getClusterCache(clusterId).capacities.filter(
+          ({ node }) => !hasHeldPin(requirements.constraints, node),
+        ),
       );
       return excluded.length < nodes;
     },

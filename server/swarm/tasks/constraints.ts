@@ -2,7 +2,13 @@
 // pure.
 
 import { BlockList, isIP, isIPv4 } from 'node:net';
-import { followsPin, getPinnedName, isPinValue, toPinConstraint } from '../../../shared/service-pins.ts';
+import {
+  followsPin,
+  getPinnedName,
+  isPinHeld,
+  isPinValue,
+  toPinConstraint,
+} from '../../../shared/service-pins.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { type Predicate, predicate } from './predicate.ts';
 
@@ -82,6 +88,10 @@ export const matchesConstraint = (text: string, node: NodeObservation): boolean 
 /** Whether all constraints let a task run on the node. */
 export const matchesAllConstraints = (constraints: readonly string[], node: NodeObservation): boolean =>
   constraints.every((constraint) => matchesConstraint(constraint, node));
+
+/** Whether one of the constraints follows a pin that is held on the node. */
+export const hasHeldPin = (constraints: readonly string[], { labels }: NodeObservation): boolean =>
+  constraints.map(getPinnedName).some((name) => name !== null && isPinHeld(labels, name));
 
 /** Returns the label that a node must have, or null for a pin and any other kind of constraint. */
 export const getRequiredLabel = (text: string): { key: string; value: string } | null => {

@@ -2,6 +2,7 @@
 // docs/architecture.md follows one join step by step. https://docs.docker.com/engine/swarm/join-nodes/
 
 import { toLabelMap } from '../../../../shared/labels.ts';
+import { isPinLabel, isPinValue } from '../../../../shared/service-pins.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Target } from '../../../operations/operation.ts';
@@ -96,8 +97,10 @@ const joinNewNode = async (
     await passNodeToInstallCommand(deps, plan, hostId, nodeId);
     if (role === 'MANAGER') await awaitWrites(deps, run, clusterId, nodeId, hostId);
     const allLabels = [...labels, ...deps.listPinLabels(clusterId, hostId)];
-    if (allLabels.length > 0)
-      await updateLabels(deps, run, clusterId, nodeId, { set: allLabels, remove: [] });
+    // A join that resumes after a restart of the server may find a pin that an agent has held meanwhile.
+    const current = deps.clusters.find(clusterId)?.nodes.get(nodeId)?.labels ?? {};
+    const set = allLabels.filter(({ key }) => !isPinLabel(key) || !isPinValue(current[key]));
+    if (set.length > 0) await updateLabels(deps, run, clusterId, nodeId, { set, remove: [] });
     // A node with requested labels has joined drained, so that no task starts on it before they are set.
     if (labels.length > 0) await setAvailability(deps, run, clusterId, nodeId, availability);
     recordJoinSettings(run, nodeId, { labels: toLabelMap(allLabels), role, availability });
