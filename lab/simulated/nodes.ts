@@ -120,6 +120,8 @@ export const addNode = (world: World, cluster: Cluster, engine: Engine, newNode:
 export const removeNode = (world: World, cluster: Cluster, node: SwarmNode): void => {
   node.stateChange?.cancel();
   node.cancelRoleChange?.();
+  node.cancelOrphaning?.();
+  if (world.outages) orphanTasks(world, cluster, node);
   cluster.nodes.delete(node.id);
   publishSwarmEvent(world, cluster, {
     type: 'node',

@@ -2,7 +2,14 @@
 import { getContainerId } from './containers.ts';
 import { getString } from './json-fields.ts';
 import { updateNodeLiveness } from './liveness.ts';
-import type { Cluster, Outages, SwarmNode, Task, World } from './model.ts';
+import {
+  type Cluster,
+  findNodeEngine,
+  type Outages,
+  type SwarmNode,
+  type Task,
+  type World,
+} from './model.ts';
 import { setNodeState } from './nodes.ts';
 import { orphanTasks } from './schedule.ts';
 import { hasRunningContainer } from './task-reports.ts';
@@ -59,7 +66,9 @@ export const simulateOutages = (world: World): SimulatedOutages => {
     listRunningContainers: (name) =>
       [...world.clusters].flatMap((cluster) =>
         [...cluster.tasks.values()]
-          .filter(hasRunningContainer)
+          .filter(
+            (task) => hasRunningContainer(task) && findNodeEngine(world, cluster, task.nodeId ?? '')?.powered,
+          )
           .map((task) => describeTask(cluster, task))
           .flatMap(({ service, hostname }) => (service === name ? hostname : [])),
       ),
