@@ -6,8 +6,13 @@ const labelPrefix = 'skep.pin.';
 export const pinLabelValue = 'true';
 /** The value from when a node is Down until the service's old task there has stopped. It keeps the replacement pending. */
 export const heldPinLabelValue = 'held';
-/** The service label of a pin on several hosts. Its value is the user's own limit of replicas per node, or 0. */
+/** The service label of a pin that allows one replica per node. Its value starts with the user's own limit, or 0. */
 const replicaLimitLabel = 'skep.pinned.max-replicas-per-node';
+/**
+ * Follows the user's limit unless the pin has several hosts. Released agents read the label with `parseInt`, so they
+ * accept this limit as part of a pin too.
+ */
+const oneReplicaSuffix = ',one-replica';
 
 /** Service names are unique regardless of case, but Swarm compares the keys of labels exactly. */
 export const toPinLabel = (serviceName: string): string => `${labelPrefix}${serviceName.toLowerCase()}`;
@@ -67,8 +72,14 @@ export const hasPin = (spec: ServiceSpec): boolean =>
   followsPin({ name: spec.Name ?? '', constraints: getConstraints(spec) });
 
 /** Whether the spec has a pin on several hosts, which allows one replica per node. */
-const hasMultiHostPin = (spec: ServiceSpec): boolean =>
-  hasPin(spec) && spec.Labels?.[replicaLimitLabel] !== undefined;
+export const hasMultiHostPin = (spec: ServiceSpec): boolean =>
+  hasPin(spec) && spec.Labels?.[replicaLimitLabel]?.endsWith(oneReplicaSuffix) === false;
+
+/** Whether the spec has a pin on one host that keeps a second task pending. A user can lift that limit with docker. */
+export const hasOneReplicaPin = (spec: ServiceSpec): boolean =>
+  hasPin(spec) &&
+  spec.Labels?.[replicaLimitLabel]?.endsWith(oneReplicaSuffix) === true &&
+  spec.TaskTemplate?.Placement?.MaxReplicas === 1;
 
 /** The engine omits zero values. The Placement always stays: see spec-policy/placement.ts. */
 const replacePlacement = (
@@ -97,19 +108,32 @@ export const removePin = (spec: ServiceSpec): ServiceSpec => {
   );
 };
 
-/** Returns the spec with a pin. It is unchanged if it has that pin already. */
-export const addPin = (spec: ServiceSpec, isMultiHost: boolean): ServiceSpec => {
+/** @param labelSuffix null for a pin that leaves the replicas per node to the user. */
+const applyPin = (spec: ServiceSpec, labelSuffix: string | null): ServiceSpec => {
   const unpinned = removePin(spec);
   const userLimit = unpinned.TaskTemplate?.Placement?.MaxReplicas ?? 0;
   return replacePlacement(
-    isMultiHost
-      ? { ...unpinned, Labels: { ...unpinned.Labels, [replicaLimitLabel]: String(userLimit) } }
-      : unpinned,
+    labelSuffix === null
+      ? unpinned
+      : { ...unpinned, Labels: { ...unpinned.Labels, [replicaLimitLabel]: `${userLimit}${labelSuffix}` } },
     hasPin(spec) ? getConstraints(spec) : [...getConstraints(spec), toPinConstraint(spec.Name ?? '')],
-    isMultiHost ? 1 : userLimit,
+    labelSuffix === null ? userLimit : 1,
   );
 };
 
+/** Returns the spec with a pin, which limits the replicas only on several hosts. It is unchanged if it has that pin. */
+export const addPin = (spec: ServiceSpec, isMultiHost: boolean): ServiceSpec =>
+  applyPin(spec, isMultiHost ? '' : null);
+
+/** Returns the spec with a pin on one host, which allows one replica there if `isLimited`. */
+export const addOneHostPin = (spec: ServiceSpec, isLimited: boolean): ServiceSpec =>
+  applyPin(spec, isLimited ? oneReplicaSuffix : null);
+
 /** Returns `next` with the pin of `current`, or without one if `current` has none. */
-export const carryOverPin = (current: ServiceSpec, next: ServiceSpec): ServiceSpec =>
-  hasPin(current) ? addPin(next, hasMultiHostPin(current)) : removePin(next);
+export const carryOverPin = (current: ServiceSpec, next: ServiceSpec): ServiceSpec => {
+  if (!hasPin(current)) return removePin(next);
+  return hasMultiHostPin(current) ? addPin(next, true) : addOneHostPin(next, hasOneReplicaPin(current));
+};
+
+/** From this stop grace period on, a task may outlast the minute for which Swarm delays its replacement. */
+export const slowStopGraceSeconds = 58;

@@ -11,5 +11,5 @@ export const toUserSpec = (spec: ServiceSpec): ServiceSpec =>
   stripOwnRestarts(removePin(stripTemporaryChanges(spec)));
 
 /** Returns `next` with what Skep has added to `current`. Read `current` while holding the service's lock. */
-export const carryOverAdditions = (current: Json, next: Json): ServiceSpec =>
-  carryOverOwnRestarts(current, carryOverTemporaryChanges(current, carryOverPin(current, next)));
+export const carryOverAdditions = (current: Json, next: Json, keepPin = carryOverPin): ServiceSpec =>
+  carryOverOwnRestarts(current, carryOverTemporaryChanges(current, keepPin(current, next)));

@@ -132,9 +132,11 @@ export const warningCodes = {
   PINNED_SERVICE: 'The change affects a service that is pinned to the node.',
   PIN_ADDED: 'A service gets a pin, so it waits for its host while that host is down or drained.',
   PIN_CHANGED: 'A service is pinned to other hosts after the rebuild.',
-  PIN_CONFLICT: 'A constraint or the number of replicas does not fit the pin of the service.',
+  PIN_CONFLICT:
+    'A constraint, the number of replicas or the update order does not fit the pin of the service.',
   PIN_FAILED: 'Skep could not add or remove an automatic pin. It tries again.',
-  PIN_REMOVED: 'A service no longer needs local data, so its automatic pin has ended.',
+  PIN_REMOVED:
+    'An automatic pin has ended, because its service no longer needs local data or is tied to another node.',
   PLACEMENT_CHANGED: 'The rebuild changes the placement of a service.',
   PORT_BLOCKED: 'A swarm port is closed between two hosts.',
   PORT_TAKEN: 'Another program uses a swarm port of the host.',
@@ -171,8 +173,12 @@ export const warningCodes = {
   SERVICE_GAP: 'A service would be interrupted.',
   SERVICE_STOPS: 'A service would stop, and stay down.',
   SHORTENED: 'The refusal was too large to store. A dry run shows all of it.',
+  SHORT_RESTART_DELAY:
+    'A pinned service restarts so soon that its new task may start before its pin is held.',
   SINGLE_MANAGER: 'The cluster has only one manager.',
   SLOW_PROMOTION: 'The new manager was slow to join the raft group.',
+  SLOW_STOP:
+    'A pinned service may take longer to stop than the minute for which Swarm waits during an update.',
   SOURCE_FORGOTTEN: 'The stored variables, files and options of a git source are deleted.',
   STACKS_AFFECTED: 'The change of the repository affects stacks that follow it.',
   STACK_FILE: 'A line of the stack file may not do what you expect.',

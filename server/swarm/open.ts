@@ -182,8 +182,8 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
       const cluster = clusters.find(clusterId);
       return cluster ? findPinHosts({ state, dataTracker, hosts }, cluster, serviceId) : null;
     },
-    checkHold: (...args) => checkHold({ hosts, clusters, state, dataTracker }, ...args),
-    checkWaitingTasks: (...args) => checkNodeChange({ hosts, clusters, state, dataTracker }, ...args),
+    checkHold: (...args) => checkHold({ hosts, clusters, state, dataTracker, pins }, ...args),
+    checkWaitingTasks: (...args) => checkNodeChange({ hosts, clusters, state, dataTracker, pins }, ...args),
     explainKills,
   });
   const dataPaths = createDataPathChecker(base);

@@ -3,7 +3,14 @@
 import { expect, it } from 'vitest';
 import { capabilities } from '../../protocol/capabilities.ts';
 import { checkAccess } from '../../server/swarm/clusters/object-rules/host-access.ts';
-import { addPin, carryOverPin, removePin } from '../../shared/service-pins.ts';
+import {
+  addOneHostPin,
+  addPin,
+  carryOverPin,
+  hasMultiHostPin,
+  hasOneReplicaPin,
+  removePin,
+} from '../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../shared/service-spec.ts';
 import { changesHostAccess } from '../../shared/spec-policy/classify.ts';
 import { addTemporaryChange } from '../../shared/temporary-changes.ts';
@@ -103,4 +110,17 @@ it('needs updated agents to pin a service with host access', () => {
     ).denial;
   expect(check([capabilities.hostAccessExemptions])?.missingAccess.needs).toContain(capabilities.servicePins);
   expect(check([capabilities.servicePins])).toBeNull();
+});
+
+it.each([undefined, 1, 3])('allows one replica on one host, and gives back the limit of %s', (limit) => {
+  const spec = toSpec([worker], limit);
+  const pinned = addOneHostPin(spec, true);
+  expect(pinned.TaskTemplate?.Placement?.MaxReplicas).toBe(1);
+  expect([hasOneReplicaPin(pinned), hasMultiHostPin(pinned)]).toEqual([true, false]);
+  expect([hasOneReplicaPin(addPin(spec, true)), hasMultiHostPin(addPin(spec, true))]).toEqual([false, true]);
+  expect(removePin(pinned)).toEqual(spec);
+  expect(carryOverPin(pinned, spec)).toEqual(pinned);
+  expect([changesHostAccess(spec, pinned), changesHostAccess(pinned, spec)]).toEqual([false, false]);
+  // Released agents exempt the limit only if they find the user's own in this way.
+  expect(Number.parseInt(pinned.Labels?.['skep.pinned.max-replicas-per-node'] ?? '', 10)).toBe(limit ?? 0);
 });

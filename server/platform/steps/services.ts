@@ -24,10 +24,12 @@ const fieldByFlag = {
   mount: 'mounts',
   'network-add': 'networks',
   'network-rm': 'networks',
+  'publish-add': 'ports',
   'replicas-max-per-node': 'maxReplicasPerNode',
   'reserve-cpu': 'resources',
   'reserve-memory': 'resources',
   'restart-condition': 'restartPolicy',
+  'restart-delay': 'restartPolicy',
   'rollback-order': 'rollbackConfig',
   'rollback-parallelism': 'rollbackConfig',
   'update-failure-action': 'updateConfig',
@@ -68,6 +70,12 @@ export const serviceCommands = {
       service,
       { 'update-failure-action': 'continue' },
       { updateConfig: { failureAction: 'CONTINUE' } },
+    ),
+  useStopFirst: (service: string) =>
+    updateService(
+      service,
+      { 'update-order': 'stop-first', 'rollback-order': 'stop-first' },
+      { updateConfig: { order: 'STOP_FIRST' }, rollbackConfig: { order: 'STOP_FIRST' } },
     ),
   addConstraint: (service: string, constraint: string) =>
     updateService(service, { 'constraint-add': constraint }),

@@ -38,7 +38,9 @@ export const listPinnedServices = (
 ): PinnedService[] => {
   const nodesByHostId = mapLeavingHosts(deps, clusterId, leavingNodes);
   return deps.state.services(clusterId).flatMap((service) => {
-    const pinnedHostIds = deps.pins.find(clusterId, service.name)?.hostIds ?? [];
+    const { hostIds: pinnedHostIds = [], tie } = deps.pins.find(clusterId, service.name) ?? {};
+    // The pin for a tie ends with its host.
+    if (tie !== undefined) return [];
     const leaving = pinnedHostIds.flatMap((id) => nodesByHostId.get(id) ?? []);
     const remainingHosts = pinnedHostIds.length - leaving.length;
     const neededHosts = Math.max(1, service.replicas ?? 1);

@@ -17,7 +17,7 @@ import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { emptyRegistryAuth, getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
 import { withDeferredRollback } from './apply-deferred-rollback.ts';
-import { keepPin } from './data/pins/keep-pin.ts';
+import { keepPin, withoutPinFields } from './data/pins/keep-pin.ts';
 import { deferRollback } from './defer-rollback.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
 import { diffEnvValues, diffNetworkNames } from './descriptive-changes.ts';
@@ -120,7 +120,7 @@ export const changeService = async (
   const requested = withRegistryAuth(deps, request, before);
   const write =
     requested.kind === 'UpdateService'
-      ? keepTemporaryChanges(keepPin(requested, before.stored.spec), before.stored.spec)
+      ? keepTemporaryChanges(keepPin(deps, clusterId, requested, before.stored.spec), before.stored.spec)
       : requested;
   const forced =
     write.kind === 'RollBackService'
@@ -171,7 +171,10 @@ export const changeService = async (
     run.changed(serviceId, [
       ...(run.resumed && !unchanged
         ? diffFromPreviousSpec(service, write)
-        : diffValues(getUserSetFields(before.service), getUserSetFields(service))),
+        : diffValues(
+            getUserSetFields(withoutPinFields(before.service)),
+            getUserSetFields(withoutPinFields(service)),
+          )),
       ...diffEnvValues(before.service.env, service.env),
       ...diffNetworkNames(before.service.networks, service.networks, request.listNetworks?.() ?? []),
       ...(write.kind === 'UpdateService' && write.before

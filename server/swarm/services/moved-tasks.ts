@@ -6,7 +6,7 @@ import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import type { ServiceSpec, TaskSpec } from '../../../shared/service-spec.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
-import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
+import { applyEnvChanges, applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
@@ -129,6 +129,14 @@ export const predictSpec = (current: ServiceSpec, body: ServiceWrite): ServiceSp
   return body.before
     ? applySpecDifference(current, body.before, body.change)
     : applySpecChange(current, body.change);
+};
+
+export const predictSpecWithEnv = (current: ServiceSpec, body: ServiceWrite): ServiceSpec => {
+  const spec = predictSpec(current, body);
+  const next = body.env
+    ? applySpecChange(spec, { TaskTemplate: { ContainerSpec: { Env: body.env } } })
+    : spec;
+  return body.kind === 'UpdateService' ? applyEnvChanges(next, body) : next;
 };
 
 /** ReplaceService cannot force an update. Every agent that has it can also apply the difference of two specs. */

@@ -4,14 +4,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { getNextOwnRestart } from '../../../shared/own-restarts.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
-import { applyEnvChanges } from '../../../shared/spec-policy/apply-difference.ts';
 import type { Run } from '../../operations/action.ts';
 import { serviceSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { getTaskRequirements } from '../tasks/task-requirements.ts';
 import type { ServicesDeps } from './deps.ts';
-import { predictSpec, type ServiceWrite, toUpdateCommand } from './moved-tasks.ts';
+import { predictSpecWithEnv, type ServiceWrite, toUpdateCommand } from './moved-tasks.ts';
 import type { ServiceRead } from './read.ts';
 import { listReplacedFields } from './rollout/replacement.ts';
 import { canReplaceWaitingTasks, countWaitingReplicas } from './stranded-tasks.ts';
@@ -28,14 +27,6 @@ export const keepsWaitingTasks = (read: ServiceRead, next: ServiceSpec): boolean
     isDeepStrictEqual(getConstraints(read.stored.spec), getConstraints(next)) &&
     listReplacedFields(read.stored.spec, next).length === 0
   );
-};
-
-const predictSpecWithEnv = (current: ServiceSpec, body: ServiceWrite): ServiceSpec => {
-  const spec = predictSpec(current, body);
-  const next = body.env
-    ? applySpecChange(spec, { TaskTemplate: { ContainerSpec: { Env: body.env } } })
-    : spec;
-  return body.kind === 'UpdateService' ? applyEnvChanges(next, body) : next;
 };
 
 /** The agent does not write an update that changes nothing. */

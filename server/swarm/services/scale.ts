@@ -12,6 +12,7 @@ import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { awaitStoppedTasks } from './await-stopped.ts';
+import { applyKeepingPin } from './data/pins/keep-pin.ts';
 import { assertFitsPin } from './data/pins/rules.ts';
 import type { LocalDataDeps } from './data/warnings/local-data-warnings.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
@@ -89,7 +90,10 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
             `${service.name} is not a replicated service`,
             'leave it out',
           );
-        const spec = { ...read.stored.spec, Mode: { Replicated: { Replicas: desiredReplicas } } };
+        const spec = applyKeepingPin(deps, clusterId, read.stored.spec, (current) => ({
+          ...current,
+          Mode: { Replicated: { Replicas: desiredReplicas } },
+        }));
         assertFitsPin(deps.pins, clusterId, spec, read.stored.spec);
         writes.push({ read, spec });
         scaled.push({ service, tasks: read.tasks, replicas: desiredReplicas });

@@ -95,8 +95,14 @@ const buildChange = (
  * Computes the spec that the agent will produce from the change, except for the environment and the ids of
  * references.
  */
-const computeResultingSpec = ({ stored }: ServiceRead, edit: SpecEdit | null, change: Json): Json =>
-  applyKeepingPin(stored.spec, (spec) =>
+const computeResultingSpec = (
+  deps: ServicesDeps,
+  clusterId: string,
+  { stored }: ServiceRead,
+  edit: SpecEdit | null,
+  change: Json,
+): Json =>
+  applyKeepingPin(deps, clusterId, stored.spec, (spec) =>
     edit ? applySpecDifference(spec, edit.from, change) : applySpecChange(spec, change),
   );
 
@@ -192,7 +198,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         edit && (edit.setsEnv || edit.removeEnv !== null || changesTaskTemplate(edit.from, edit.spec));
       const replacesTasks = editsTasks || changesWorkload(requested, envGiven, forceUpdate);
       if (edit) assertEditKeepsPin(service.name, read.stored.spec, edit.from, edit.spec);
-      const spec = computeResultingSpec(read, edit, buildChange(plan, requested));
+      const spec = computeResultingSpec(deps, clusterId, read, edit, buildChange(plan, requested));
       assertFitsPin(deps.pins, clusterId, spec, read.stored.spec);
       const desired = withPinOptions(requested, spec);
       const changesEnv = envGiven || edit?.setsEnv || edit?.removeEnv != null;

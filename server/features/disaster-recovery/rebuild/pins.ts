@@ -31,7 +31,7 @@ export const movePins = async (
     const hostIds = deps.pins.find(into.id, pin.serviceName)?.hostIds;
     if (!created.has(pin.serviceName)) await applyPin(deps, run, moved);
     else if (hostIds) await deps.pins.save({ ...moved, hostIds });
-    await deps.pins.save({ ...pin, hostIds: [] });
+    await deps.pins.save({ ...pin, hostIds: [], tie: undefined });
   }
   for (const serviceName of deps.pins.listOptOuts(from.id))
     if (!deps.pins.find(into.id, serviceName))

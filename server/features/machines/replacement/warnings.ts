@@ -16,6 +16,7 @@ import {
   listAbsentDataNodeIds,
   suggestPinToRestoredData,
 } from '../../../swarm/services/data/pins/restored-data.ts';
+import { listConstraintsForNewHost } from '../../../swarm/services/data/pins/tie.ts';
 import { toActivation, warnAboutHold } from '../../../swarm/services/data/warnings/replacement-hold.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import { matchesAllConstraints } from '../../../swarm/tasks/constraints.ts';
@@ -116,6 +117,7 @@ export const warnAboutStrandedServices = (
   const remaining = [futureNode, ...remainingNodes];
   const stranded = deps.state
     .services(clusterId ?? '')
+    .map((service) => ({ ...service, constraints: listConstraintsForNewHost(deps.pins, service) }))
     .filter(
       ({ constraints, replicas }) =>
         replicas !== 0 &&

@@ -170,7 +170,13 @@ const findNodeRisks = async (
 };
 
 /** Updates of only these fields replace no task that is in its place. */
-const inPlaceFields: readonly string[] = ['constraints', 'maxReplicasPerNode', 'labels', 'updateConfig'];
+const inPlaceFields: readonly string[] = [
+  'constraints',
+  'maxReplicasPerNode',
+  'labels',
+  'updateConfig',
+  'rollbackConfig',
+];
 
 const findRisks = async (
   context: Context,

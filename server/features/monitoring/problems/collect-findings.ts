@@ -65,6 +65,7 @@ import { detectRejections, linkToNodeFault } from './detect-rejections.ts';
 import { addReplacementFindings, isReplacementUnknown } from './detect-replacements.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
+import { detectSecondTasks } from './detect-second-tasks.ts';
 import { detectDatabaseDamage, detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
 import { detectSplitVolumes } from './detect-split-volumes.ts';
@@ -238,6 +239,7 @@ export const createFindingCollector = (
         ...detectTwoWriters(sources, cluster.id),
         ...detectUnprotectedData(sources, cluster),
         ...detectUnpinnedData(sources, cluster),
+        ...detectSecondTasks(sources, cluster),
       );
       for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
         findings.push(...detectAnonymousData(state.service(cluster.id, id), records));

@@ -2,7 +2,14 @@
 // that the record is not outdated, as it may be after a restore.
 
 import { formatNames } from '../../../../shared/format-names.ts';
-import { followsPin, isPinLabel, toPinConstraint, toPinLabel } from '../../../../shared/service-pins.ts';
+import {
+  followsPin,
+  hasMultiHostPin,
+  hasOneReplicaPin,
+  isPinLabel,
+  toPinConstraint,
+  toPinLabel,
+} from '../../../../shared/service-pins.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { hasLeftNode } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
@@ -17,6 +24,7 @@ import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import { listOccupiedNodeIds } from '../../../swarm/services/data/pins/data-places.ts';
+import { toPinSpec } from '../../../swarm/services/data/pins/keep-pin.ts';
 import { hasPinLabel, listNodeIdsOfHosts } from '../../../swarm/services/data/pins/labels.ts';
 import {
   listAbsentDataNodeIds,
@@ -24,10 +32,13 @@ import {
 } from '../../../swarm/services/data/pins/restored-data.ts';
 import { listLastingConflicts } from '../../../swarm/services/data/pins/rules.ts';
 import type { PinStore, ServicePin } from '../../../swarm/services/data/pins/store.ts';
+import { findTie } from '../../../swarm/services/data/pins/tie.ts';
 import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
+import { hasExclusiveData, usesStartFirst } from '../../storage/automatic-pins/pin-risks.ts';
 import { needsLocalData } from '../../storage/automatic-pins/plan.ts';
 import type { AutomaticPinState } from '../../storage/automatic-pins/state.ts';
 import { toPinKey } from '../../storage/automatic-pins/state.ts';
+import { hasPinForTieEnded } from '../../storage/automatic-pins/tied-services.ts';
 import { formatFileReminder } from './plan-return.ts';
 import { type DetectedProblem, getProblemId } from './problem.ts';
 
@@ -114,8 +125,10 @@ const diagnoseHosts = (
   const { name, replicas } = service;
   const gone = recorded.filter(({ id }) => !cluster.nodes.has(listNodeIdsOfHosts(hosts, [id])[0] ?? ''));
   // Forgetting a host takes it out of the record.
+  const hadSeveralHosts = recorded.length > 1 || hasMultiHostPin(toPinSpec(service));
   const lacksHosts =
-    recorded.length === 0 || (service.maxReplicasPerNode === 1 && (replicas ?? 0) > recorded.length);
+    recorded.length === 0 ||
+    (hadSeveralHosts && service.maxReplicasPerNode === 1 && (replicas ?? 0) > recorded.length);
   if (!followsPin(service) || (gone.length === 0 && !lacksHosts)) return null;
   const [first] = gone;
   const restore = suggestPinToRestoredData('Restore its data on another host, then pin it there', name, {
@@ -140,28 +153,39 @@ const diagnoseHosts = (
   };
 };
 
-const describeLastingCure = (service: CachedService): string =>
-  getStackName(service) === null
-    ? `change ${service.name} with skep, or add the constraint ${toPinConstraint(service.name)} wherever you define it`
-    : `deploy the stack with skep, or add the line "- ${toPinConstraint(service.name)}" to deploy.placement.constraints in its stack file`;
+const describeLastingCure = (sources: Sources, { service, recorded }: PinState): string => {
+  const { name, replicas } = service;
+  const isLimited =
+    recorded.length > 1 ||
+    ((replicas ?? 0) <= 1 && !usesStartFirst(service) && hasExclusiveData(sources, service));
+  const constraint = toPinConstraint(name);
+  if (getStackName(service) === null)
+    return `change ${name} with skep, or add the constraint ${constraint}${isLimited ? ' and --replicas-max-per-node 1' : ''} wherever you define it`;
+  const limit = isLimited
+    ? ', and "max_replicas_per_node: 1" to deploy.placement, which needs version 3.8 of the format'
+    : '';
+  return `deploy the stack with skep, or add the line "- ${constraint}" to deploy.placement.constraints in its stack file${limit}`;
+};
 
-const diagnoseConstraint = (
-  { automaticPins }: Sources,
-  { cluster, service, recorded, current, occupiedIds }: PinState,
-): Diagnosis | null => {
-  const delay = automaticPins.delays.get(toPinKey(cluster.id, service.name));
+const diagnoseConstraint = (sources: Sources, pin: PinState): Diagnosis | null => {
+  const { cluster, service, recorded, current, occupiedIds } = pin;
+  const delay = sources.automaticPins.delays.get(toPinKey(cluster.id, service.name));
   const isLimited = recorded.length < 2 || service.maxReplicasPerNode === 1;
   if (recorded.length === 0 || (followsPin(service) && isLimited)) return null;
   const names = getHostNames(recorded);
   const hasLeft = occupiedIds.some((id) => !current.some((node) => node.id === id));
   const conflicts = listLastingConflicts(service, current);
+  const isTied = conflicts.length === 0 && findTie(cluster, service) !== undefined;
+  const loss = isTied
+    ? 'after a network cut, its new task may start while the old one still writes'
+    : `nothing keeps it on ${listNames(names)}`;
   const removal =
     conflicts.length > 0 ? [skep.updateService(service.name, { 'constraint-rm': conflicts })] : [];
   return {
     kind: 'PIN_DROPPED',
     severity: 'WARNING',
     summary: 'has lost its pin',
-    cause: `a change outside Skep, such as docker stack deploy, removed its ${followsPin(service) ? 'limit of one replica per node' : 'constraint'}, so nothing keeps it on ${listNames(names)}. ${delay ? `${delay.reason}. ` : ''}To make the pin last, ${describeLastingCure(service)}`,
+    cause: `a change outside Skep, such as docker stack deploy, removed its ${followsPin(service) ? 'limit of one replica per node' : 'constraint'}, so ${loss}. ${delay ? `${delay.reason}. ` : ''}To make the pin last, ${describeLastingCure(sources, pin)}`,
     next: mutationStep(
       `Pin it again${hasLeft ? `, which moves it back to ${listNames(names)}` : ''}${formatFileReminder(service, current)}`,
       chain(...removal, skep.pinService(service.name, names)),
@@ -172,10 +196,20 @@ const diagnoseConstraint = (
 };
 
 /** Without this problem, a user would learn of a dropped pin only when the service has started without its data. */
-const diagnoseOutsideSpec = ({ service }: PinState, { outsideSpec }: ServicePin): Diagnosis | null => {
-  if (outsideSpec?.serviceVersion !== service.version) return null;
+const diagnoseOutsideSpec = (
+  sources: Sources,
+  pin: PinState,
+  { outsideSpec, tie }: ServicePin,
+): Diagnosis | null => {
+  const { service } = pin;
+  if (!outsideSpec || outsideSpec.serviceVersion === 0) return null;
+  // A deployment with docker replaces the labels, so the label of the limit shows that there has been none since the pin.
+  const isUndeployed = getStackName(service) !== null && hasOneReplicaPin(toPinSpec(service));
+  if (outsideSpec.serviceVersion !== service.version && !isUndeployed) return null;
   const risk =
-    'Docker drops a pin in the same write that replaces the task, which can then start without its data';
+    tie === undefined
+      ? 'Docker drops a pin in the same write that replaces the task, which can then start without its data'
+      : 'Without the pin, a network cut can start a new task while the old one still writes';
   return {
     kind: 'PIN_NOT_IN_FILE',
     severity: outsideSpec.hasDroppedPin ? 'WARNING' : 'NOTE',
@@ -183,7 +217,7 @@ const diagnoseOutsideSpec = ({ service }: PinState, { outsideSpec }: ServicePin)
     cause: outsideSpec.hasDroppedPin
       ? `a change outside Skep, such as docker stack deploy, removed its pin, and Skep has pinned it again. ${risk}`
       : `its stack was deployed outside Skep, from a file without the pin. ${risk}`,
-    next: nextStep(`To make the pin last, ${describeLastingCure(service)}`),
+    next: nextStep(`To make the pin last, ${describeLastingCure(sources, pin)}`),
   };
 };
 
@@ -209,6 +243,9 @@ const diagnoseRestoredLabel = (
   };
 };
 
+const pickMoreSevere = (first: Diagnosis | null, second: Diagnosis | null): Diagnosis | null =>
+  first?.severity === 'NOTE' && second?.severity === 'WARNING' ? second : (first ?? second);
+
 /** Whether a fully protected cluster is about to remove the record, or has kept only the label for a stack file. */
 const isEndedPin = (
   sources: Sources,
@@ -218,7 +255,9 @@ const isEndedPin = (
 ): boolean =>
   cluster.protection === 'FULL' &&
   !followsPin(service) &&
-  (record === null || (record.isAutomatic === true && !needsLocalData(sources, cluster, service)));
+  (record === null ||
+    hasPinForTieEnded(sources, cluster, record, service) ||
+    (record.isAutomatic === true && !needsLocalData(sources, cluster, service)));
 
 const isWritingPin = (
   { traits, clusterId, targets }: Operation,
@@ -269,7 +308,8 @@ export const detectPinProblems = (
       diagnoseLabels(sources, { ...pin, labelled: labelled.filter((node) => !hasLeft(node)) }) ??
       diagnoseHosts(sources, pin) ??
       diagnoseConstraint(sources, pin) ??
-      (record && (diagnoseRestoredLabel(pin, record, now) ?? diagnoseOutsideSpec(pin, record)));
+      (record &&
+        pickMoreSevere(diagnoseRestoredLabel(pin, record, now), diagnoseOutsideSpec(sources, pin, record)));
     if (!diagnosis) return [];
     const subject = { kind: 'SERVICE', id, name } as const;
     return [
@@ -290,11 +330,13 @@ export const detectPinProblems = (
 export const linkToPinProblems = (findings: readonly DetectedProblem[]): DetectedProblem[] => {
   const causes = new Map(
     findings
-      .filter(({ kind }) => kind === 'PIN_HOST_GONE')
+      .filter(({ kind }) => kind === 'PIN_HOST_GONE' || kind === 'PIN_BLOCKS_TASK')
       .map((finding) => [finding.subject.id, getProblemId(finding)]),
   );
   return findings.map((finding) => {
-    const causedBy = finding.kind === 'TASKS_MISSING' ? causes.get(finding.subject.id) : undefined;
+    const causedBy = ['TASKS_MISSING', 'UPDATE_STUCK'].includes(finding.kind)
+      ? causes.get(finding.subject.id)
+      : undefined;
     return causedBy ? { ...finding, causedBy } : finding;
   });
 };

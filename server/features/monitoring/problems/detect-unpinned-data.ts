@@ -14,7 +14,8 @@ import type { DetectedProblem } from './problem.ts';
 const graceMs = 30_000;
 
 /** Unlike an open update or a volume that no agent has listed yet, these reasons do not end by themselves. */
-const needsDecision = ({ skipReason, hostId, places }: UnprotectedService): boolean =>
+const needsDecision = ({ skipReason, hostId, places, pinRisk }: UnprotectedService): boolean =>
+  pinRisk === 'START_FIRST' ||
   skipReason === 'SEVERAL_REPLICAS' ||
   skipReason === 'PERIODIC' ||
   (skipReason === null && hostId === null && places.every(({ kind, record }) => kind === 'BIND' && record));
@@ -42,7 +43,7 @@ export const detectUnpinnedData = (deps: PinPlanDeps, cluster: Cluster): Detecte
     const { places, hasOptOut, nextSteps } = unprotected;
     if (places.some(({ move, record }) => move && !record?.move?.isPast)) return [];
     const isChoice = cluster.protection !== 'FULL' || hasOptOut || hasFinished(deps, service);
-    const [next = suggestKeepingWithData(name)] = nextSteps;
+    const [next = suggestKeepingWithData(name), pinAnyway] = nextSteps;
     const mounts = [...new Set(places.map(({ mount }) => mount))].join();
     const label = service.labels.find(({ key }) => key === disposableLabel)?.value;
     return [
@@ -57,11 +58,14 @@ export const detectUnpinnedData = (deps: PinPlanDeps, cluster: Cluster): Detecte
         graceMs: needsDecision(unprotected) ? 0 : graceMs,
         cause: explainMissingPin(deps, cluster, unprotected),
         next: { ...next, mutation: completeMutation(next.mutation, cluster.id) },
-        alternative: mutationStep(
-          `If every node has the same data, add the service label ${sharedVolumesLabel}=true. If ${name} needs no old data, mark it as disposable`,
-          skep.labelService(name, disposableLabel, label ? `${label},${mounts}` : 'true', id),
-          cluster.id,
-        ),
+        alternative:
+          unprotected.pinRisk && pinAnyway
+            ? { ...pinAnyway, mutation: completeMutation(pinAnyway.mutation, cluster.id) }
+            : mutationStep(
+                `If every node has the same data, add the service label ${sharedVolumesLabel}=true. If ${name} needs no old data, mark it as disposable`,
+                skep.labelService(name, disposableLabel, label ? `${label},${mounts}` : 'true', id),
+                cluster.id,
+              ),
       },
     ];
   });

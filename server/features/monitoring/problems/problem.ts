@@ -40,6 +40,10 @@ export const problemKinds = {
     'Several tasks write to the same data: an old task beside its successor, or replicas that had a volume each until a node was decommissioned.',
   PIN_DROPPED: 'A pinned service has lost its constraint, as after `docker stack deploy`.',
   PIN_NOT_IN_FILE: 'A tool other than Skep deploys a pinned service, and its next deployment drops the pin.',
+  PIN_BLOCKS_TASK:
+    'A pin allows one task on the data, so a further replica or a start-first update stays pending.',
+  START_FIRST_ON_DATA:
+    'A service with protected data has the order start-first, which runs two tasks at once.',
   PIN_LABEL_RESTORED: 'The node label of a pin was removed outside Skep, and Skep has put it back.',
   PIN_MISMATCH: 'The node labels of a pin disagree with its record.',
   PIN_HOST_GONE: 'A service is pinned to a host that is no longer in the cluster.',

@@ -30,7 +30,8 @@ const execute = async (deps: AutomaticPinDeps, run: Run, target: Target, plan: P
   const { change } = plan;
   if (!change) return markUnchanged(run, target);
   if (change.action === 'addAutomaticPin') return addAutomaticPin(deps, run, target, { ...plan, ...change });
-  if (change.action === 'removeAutomaticPin') return removeAutomaticPin(deps, run, target, plan);
+  if (change.action === 'removeAutomaticPin')
+    return removeAutomaticPin(deps, run, target, { ...plan, ...change });
   return restorePinLabel(deps, run, target, plan, change.nodeIds);
 };
 

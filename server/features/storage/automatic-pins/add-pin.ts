@@ -36,7 +36,7 @@ const assertUndisturbed = (read: ServiceRead, { nodeId, serviceVersion }: AddPla
 };
 
 /** `serviceVersion` is that of the validation. */
-type AddPlan = PinPlan & { hostId: string; nodeId: string; serviceVersion: number };
+type AddPlan = PinPlan & { hostId: string; nodeId: string; tie?: string; serviceVersion: number };
 
 export const addAutomaticPin = async (
   deps: AutomaticPinDeps,
@@ -51,7 +51,8 @@ export const addAutomaticPin = async (
   const before = await readService();
   assertUndisturbed(before, plan);
   const outsideSpec = await describeOutsideSpec(deps, clusterId, before, !isNew);
-  await deps.pins.save({ ...key, hostIds: [hostId], ...(isNew && { isAutomatic: true }) });
+  const isAutomatic = isNew || deps.pins.find(clusterId, name)?.isAutomatic;
+  await deps.pins.save({ ...key, hostIds: [hostId], ...(isAutomatic && { isAutomatic, tie: plan.tie }) });
   try {
     // With the constraint first, Swarm would stop the task on a node that lacks the label.
     await writePinLabels(deps, run, clusterId, name);
@@ -69,7 +70,7 @@ export const addAutomaticPin = async (
   }
   const hostNames = listHostNames(deps, [hostId]);
   recordPinChange(run, target, plan, hostNames);
-  warnAboutAddedPins([{ ...before.service, hostName: hostNames.join() }]).forEach(run.warn);
+  warnAboutAddedPins([{ ...before.service, hostName: hostNames.join(), tie: plan.tie }]).forEach(run.warn);
   if (!outsideSpec) return;
   const { service } = await readService();
   await deps.pins.save({

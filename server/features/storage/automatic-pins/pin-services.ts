@@ -20,10 +20,10 @@ import { warnAboutAddedPins, warnAboutFailedPin, warnAboutUnpinnedServices } fro
 const maxConcurrent = 4;
 
 const listAddedPins = (deps: AutomaticPinDeps, clusterId: string, services: readonly Service[]) =>
-  services.map((service) => ({
-    ...service,
-    hostName: listHostNames(deps, deps.pins.find(clusterId, service.name)?.hostIds ?? []).join(),
-  }));
+  services.map((service) => {
+    const { hostIds = [], tie } = deps.pins.find(clusterId, service.name) ?? {};
+    return { ...service, hostName: listHostNames(deps, hostIds).join(), tie };
+  });
 
 /** The caller must not hold the locks of these services. No failure of a pin fails the operation. */
 export const pinServices = async (

@@ -2,7 +2,7 @@
 
 import { followsPin } from '../../../../shared/service-pins.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { isSuperseded } from '../../../swarm/clusters/superseded.ts';
 import { formatLocalData, hasLocalData } from '../../../swarm/nodes/impact/local-data.ts';
 import { hasService } from '../../../swarm/services/data/inventory/follow-hosts.ts';
@@ -17,17 +17,26 @@ import { findUnpinnedData, mayNeedPin } from '../../../swarm/services/data/pins/
 import { listCachedMounts, locateCachedData } from '../../../swarm/services/data/service-data.ts';
 import { getServiceKind, isScheduled } from '../../../swarm/services/kinds/service-kind.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
+import { matchesConstraint } from '../../../swarm/tasks/constraints.ts';
+import type { PinRisk } from './pin-risks.ts';
+import { findPinRisk } from './pin-risks.ts';
 import type { AutomaticPinState } from './state.ts';
+import { hasPinForTieEnded, planPinForTie } from './tied-services.ts';
 
 export type PinPlanDeps = UnpinnedDeps & { hosts: Hosts; pins: PinStore; automaticPins: AutomaticPinState };
 
 export type PinChange =
-  | { action: 'addAutomaticPin'; hostId: string; nodeId: string }
-  | { action: 'removeAutomaticPin' }
+  | { action: 'addAutomaticPin'; hostId: string; nodeId: string; tie?: string }
+  | { action: 'removeAutomaticPin'; hasTieEnded?: boolean }
   | { action: 'restorePinLabel'; nodeIds: string[] };
 
-/** `hostId` is set if Skep may pin the service to that host by itself. */
-export type UnprotectedService = UnpinnedService & { hostId: string | null; hasOptOut: boolean };
+export type UnprotectedService = UnpinnedService & {
+  /** Set if Skep may pin the service to that host by itself. */
+  hostId: string | null;
+  hasOptOut: boolean;
+  /** Set if a pin would bring a second task to the data. The next steps then are the cure, and the pin despite it. */
+  pinRisk?: PinRisk['reason'];
+};
 
 /** Returns why a service that `pin --all` would pin needs the decision of a user. It continues the service's name. */
 const findDoubt = (
@@ -76,9 +85,12 @@ export const findUnprotectedService = (
   const doubt = result.hasOptOut
     ? `has data on ${place.hostname}, and a user has unpinned it`
     : findDoubt(deps, cluster, unpinned, place);
-  return doubt
-    ? { ...result, message: `${service.name} ${doubt}` }
-    : { ...result, hostId: deps.hosts.findByMember(place.nodeId)?.id ?? null };
+  if (doubt) return { ...result, message: `${service.name} ${doubt}` };
+  // A pin that another tool has dropped is still a pin.
+  const risk = deps.pins.find(cluster.id, service.name) ? null : findPinRisk(deps, cluster, service);
+  if (!risk) return { ...result, hostId: deps.hosts.findByMember(place.nodeId)?.id ?? null };
+  const message = `${service.name} has data on ${place.hostname}, but ${risk.detail}`;
+  return { ...result, pinRisk: risk.reason, message, nextSteps: risk.nextSteps };
 };
 
 export const needsLocalData = (
@@ -101,14 +113,16 @@ export const hasLeftData = ({ dataTracker }: PinPlanDeps, clusterId: string, nam
 const planLabelRepair = (
   { hosts, automaticPins }: PinPlanDeps,
   { nodes }: Cluster,
-  { serviceName, hostIds }: ServicePin,
+  { serviceName, hostIds, tie }: ServicePin,
 ): PinChange | null => {
   const pinnedIds = listNodeIdsOfHosts(hosts, hostIds);
   const missing = pinnedIds
     .flatMap((id) => nodes.get(id) ?? [])
     .filter((node) => !hasPinLabel(node, serviceName));
-  if (missing.length === 0 || !missing.every(({ id }) => automaticPins.hasSeenLabel(id, serviceName)))
-    return null;
+  // A tie confirms the record, also for a host that has joined again without Skep.
+  const isConfirmed = (node: ObservedNode): boolean =>
+    automaticPins.hasSeenLabel(node.id, serviceName) || (tie !== undefined && matchesConstraint(tie, node));
+  if (missing.length === 0 || !missing.every(isConfirmed)) return null;
   const isOnOtherNode = [...nodes.values()].some(
     (node) => !pinnedIds.includes(node.id) && hasPinLabel(node, serviceName) && !isSuperseded(node, nodes),
   );
@@ -133,12 +147,15 @@ export const planPinChange = (
   }
   if (!deps.state.knowsTasks(cluster.id, service.id)) return null;
   if (pin?.isAutomatic && !needsLocalData(deps, cluster, service)) return { action: 'removeAutomaticPin' };
+  if (hasPinForTieEnded(deps, cluster, pin, service))
+    return { action: 'removeAutomaticPin', hasTieEnded: true };
   if (followsPin(service)) return pin && planLabelRepair(deps, cluster, pin);
-  const { hostId = null, places = [] } = findUnprotectedService(deps, cluster, service) ?? {};
+  const { hostId = null, places: [place] = [] } = findUnprotectedService(deps, cluster, service) ?? {};
+  const target =
+    hostId !== null && place ? { hostId, nodeId: place.nodeId } : planPinForTie(deps, cluster, service);
   // Only a user changes the hosts of a pin that a user has asked for.
-  if (hostId === null || !places[0] || (pin && !pin.isAutomatic && pin.hostIds.join() !== hostId))
-    return null;
-  return { action: 'addAutomaticPin', hostId, nodeId: places[0].nodeId };
+  if (!target || (pin && !pin.isAutomatic && pin.hostIds.join() !== target.hostId)) return null;
+  return { action: 'addAutomaticPin', ...target };
 };
 
 /** Whether it is a one-time service or a job that no scheduler starts again. */

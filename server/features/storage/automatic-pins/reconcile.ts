@@ -18,10 +18,15 @@ const recheckMs = 30_000;
 const retryDelays = { firstMs: 15_000, maxMs: 3_600_000 };
 const waitSeconds = 60;
 
-const reasons: Record<PinChange['action'], string> = {
-  addAutomaticPin: `the service has local data. ${cacheAdvice}`,
-  removeAutomaticPin: 'the service no longer needs local data',
-  restorePinLabel: 'the label was removed outside Skep',
+const getReason = (change: PinChange): string => {
+  if (change.action === 'restorePinLabel') return 'the label was removed outside Skep';
+  if (change.action === 'removeAutomaticPin')
+    return change.hasTieEnded
+      ? 'the service’s own constraint no longer ties it to that host'
+      : 'the service no longer needs local data';
+  return change.tie === undefined
+    ? `the service has local data. ${cacheAdvice}`
+    : 'the service has local data on the node that its constraint names, and a pin keeps a second task off that data';
 };
 
 /** @returns the operation, null if nothing was to be changed, or why the change was not made. */
@@ -43,10 +48,10 @@ export const reconcilePin = (
     });
     return reason;
   };
-  const perform = async ({ action }: PinChange): Promise<Operation> => {
+  const perform = async (change: PinChange): Promise<Operation> => {
     const requester = { actor: protectionActor, requestId: uuidv7(), sourceAddress: null };
-    const input = { cluster: clusterId, service: name, reason: reasons[action], waitSeconds };
-    return (await deps.operations().perform(requester, action, input)).operation;
+    const input = { cluster: clusterId, service: name, reason: getReason(change), waitSeconds };
+    return (await deps.operations().perform(requester, change.action, input)).operation;
   };
 
   return automaticPins.runExclusive(key, async () => {

@@ -1,4 +1,4 @@
-// Removes an automatic pin that its service no longer needs.
+// Removes an automatic pin that its service no longer needs, or whose tie has ended.
 
 import { hasPin } from '../../../../shared/service-pins.ts';
 import type { Run } from '../../../operations/action.ts';
@@ -13,7 +13,7 @@ export const removeAutomaticPin = async (
   deps: AutomaticPinDeps,
   run: Run,
   target: Target,
-  plan: PinPlan,
+  plan: PinPlan & { hasTieEnded?: boolean },
 ): Promise<void> => {
   const { clusterId, name } = plan;
   const pin = deps.pins.find(clusterId, name);
@@ -21,10 +21,12 @@ export const removeAutomaticPin = async (
   const hasConstraint = read !== null && hasPin(read.stored.spec);
   // Without its label, a stack file that has the constraint would deploy a service that finds no node.
   const mayBeInFile = pin?.outsideSpec !== undefined && (read === null || hasConstraint);
+  // The update that has moved the tie may still be rolled back by Docker, to the spec with the constraint.
+  const mayReturn = plan.hasTieEnded && !hasConstraint && hasPin(read?.stored.previous ?? {});
   // With the labels first, Swarm would stop the tasks.
   if (read && hasConstraint) await applyPinToSpec(deps, run, clusterId, read, 0);
   await deps.pins.save({ clusterId, serviceName: name, hostIds: [] });
   recordPinChange(run, target, plan, []);
-  if (!mayBeInFile) await writePinLabels(deps, run, clusterId, name);
-  if (read) run.warn(warnAboutRemovedPin(read.service));
+  if (!mayBeInFile && !mayReturn) await writePinLabels(deps, run, clusterId, name);
+  if (read) run.warn(warnAboutRemovedPin(read.service, plan.hasTieEnded));
 };

@@ -17,6 +17,7 @@ import { pinServices, warnAboutUndecidedServices } from './pin-services.ts';
 import { planPinChange } from './plan.ts';
 import type { AutomaticPinDeps } from './validate.ts';
 import { validatePinChange } from './validate.ts';
+import type { AddedPin } from './warnings.ts';
 import { warnAboutAddedPins, warnAboutFailedPin, warnAboutUnpinnedServices } from './warnings.ts';
 
 /** The services of a swarm are read a moment after its first agent has connected. */
@@ -36,13 +37,17 @@ const readCandidates = async (deps: AutomaticPinDeps, clusterId: string): Promis
 
 const previewPins = async (deps: AutomaticPinDeps, cluster: Cluster): Promise<Warning[]> => {
   const services = await readCandidates(deps, cluster.id);
-  const added: (CachedService & { hostName: string })[] = [];
+  const added: AddedPin[] = [];
   const warnings: Warning[] = [];
   for (const service of services.filter((item) => planPinChange(deps, cluster, item.name, item))) {
     const result = await validatePinChange(deps, cluster.id, service.name, true).catch(catchFailure);
     if (result instanceof Failure) warnings.push(warnAboutFailedPin(service, flattenLines(result.message)));
     else if (result?.change.action === 'addAutomaticPin') {
-      added.push({ ...service, hostName: listHostNames(deps, [result.change.hostId]).join() });
+      added.push({
+        ...service,
+        hostName: listHostNames(deps, [result.change.hostId]).join(),
+        tie: result.change.tie,
+      });
       warnings.push(...result.warnings);
     }
   }

@@ -12,10 +12,11 @@ import type { ClusterReader } from '../../../swarm/clusters/observe/read.ts';
 import type { LeftoverDeps } from '../../../swarm/membership/leftover-tasks.ts';
 import type { DrainGuards } from '../../../swarm/nodes/drain-guards.ts';
 import { checkPinWrites } from '../../../swarm/services/data/pins/apply-pin.ts';
+import { warnAboutHoldLimits } from '../../../swarm/services/data/pins/hold-warnings.ts';
 import type { PinDeps } from '../../../swarm/services/data/pins/resolve.ts';
 import { findOpenUpdate, replacesPreviousRelease } from '../../../swarm/services/data/pins/rollback-loss.ts';
 import { warnOfRestart } from '../../../swarm/services/data/pins/validate-pin.ts';
-import { getPinSpecChange } from '../../../swarm/services/data/pins/write-spec.ts';
+import { getPinSpecChange, withPin } from '../../../swarm/services/data/pins/write-spec.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
 import type { PinChange, PinPlanDeps } from './plan.ts';
 import { planPinChange } from './plan.ts';
@@ -45,6 +46,19 @@ const assertKeepsRollback = (
       'BUSY',
       `Skep waits until ${service.name} has been unchanged for an hour, so that docker service rollback can still return to its previous release`,
     );
+};
+
+const assertUndisturbed = (
+  deps: AutomaticPinDeps,
+  clusterId: string,
+  read: ServiceRead,
+  isRequested: boolean,
+): void => {
+  const openUpdate = findOpenUpdate(read);
+  if (openUpdate) throw openUpdate;
+  const [restart] = warnOfRestart(deps, clusterId, read);
+  if (restart) throw new Failure('BUSY', restart.message);
+  if (!isRequested) assertKeepsRollback(deps, read);
 };
 
 /** A pin would keep a service on a node that a user has decided to take it away from. */
@@ -82,18 +96,18 @@ export const validatePinChange = async (
   }
   const hostIds = change.action === 'addAutomaticPin' ? [change.hostId] : [];
   if (read && getPinSpecChange(read.stored.spec, hostIds.length)) {
-    const openUpdate = findOpenUpdate(read);
-    if (openUpdate) throw openUpdate;
     if (listTemporaryChanges(read.service.labels).length > 0)
       throw new Failure('BUSY', `${name} still has a temporary change of a drain, a maintenance or a move`);
-    const [restart] = warnOfRestart(deps, clusterId, read);
-    if (restart) throw new Failure('BUSY', restart.message);
-    if (!isRequested) assertKeepsRollback(deps, read);
+    // The pin of a tie that has ended leaves its service no node, so no task or update is there to be disturbed.
+    if (change.action !== 'removeAutomaticPin' || !change.hasTieEnded)
+      assertUndisturbed(deps, clusterId, read, isRequested);
     if (change.action === 'addAutomaticPin') assertNodeStays(deps, cluster, read, change.nodeId);
   }
-  return {
-    change,
-    read,
-    warnings: checkPinWrites(deps, protectionActor, { cluster, name, read }, hostIds).warnings,
-  };
+  const { warnings } = checkPinWrites(deps, protectionActor, { cluster, name, read }, hostIds);
+  // A pin that another tool has dropped has had these warnings.
+  if (read && !deps.pins.find(clusterId, name)) {
+    const { spec } = read.stored;
+    warnings.push(...warnAboutHoldLimits({ id: read.service.id, spec }, withPin(spec, hostIds.length)));
+  }
+  return { change, read, warnings };
 };

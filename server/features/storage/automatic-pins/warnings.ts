@@ -21,7 +21,9 @@ const toSubject = ({ id, name }: Pick<Service, 'id' | 'name'>, detail: string, s
 
 type NamedService = Pick<Service, 'id' | 'name'>;
 
-export const warnAboutAddedPins = (pins: readonly (NamedService & { hostName: string })[]): Warning[] => {
+export type AddedPin = NamedService & { hostName: string; tie: string | undefined };
+
+const warnAboutLostFailover = (pins: readonly AddedPin[]): Warning[] => {
   const [first, second] = pins;
   if (!first) return [];
   const title = second
@@ -33,12 +35,27 @@ export const warnAboutAddedPins = (pins: readonly (NamedService & { hostName: st
   ];
 };
 
-export const warnAboutRemovedPin = ({ id, name }: NamedService): Warning =>
+/** A tied service waits for its host already, so its pin costs it nothing. */
+const warnAboutPinnedTies = (pins: readonly AddedPin[]): Warning[] => {
+  if (pins.length === 0) return [];
+  const title = `Skep pins ${formatNames(getNames(pins))}, so that no new task starts beside an old one after a network cut`;
+  const subjects = listSubjects(pins, (pin) =>
+    toSubject(pin, `is already tied to ${pin.hostName} by ${pin.tie}`),
+  );
+  return [withMessage({ code: 'PIN_ADDED', target: null, title, subjects })];
+};
+
+export const warnAboutAddedPins = (pins: readonly AddedPin[]): Warning[] => [
+  ...warnAboutLostFailover(pins.filter(({ tie }) => tie === undefined)),
+  ...warnAboutPinnedTies(pins.filter(({ tie }) => tie !== undefined)),
+];
+
+export const warnAboutRemovedPin = ({ id, name }: NamedService, hasTieEnded = false): Warning =>
   withMessage({
     code: 'PIN_REMOVED',
     target: id,
-    title: `${name} no longer needs local data, so its automatic pin has ended`,
-    subjects: [toSubject({ id, name }, 'can start on any node again')],
+    title: `${name} ${hasTieEnded ? 'is no longer tied to its earlier host' : 'no longer needs local data'}, so its automatic pin has ended`,
+    subjects: [toSubject({ id, name }, 'can start on any node that its constraints allow')],
   });
 
 export const warnAboutFailedPin = ({ id, name }: NamedService, reason: string): Warning =>

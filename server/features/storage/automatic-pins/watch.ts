@@ -11,6 +11,7 @@ import type { Stop } from '../../deps.ts';
 import { hasLeftData, planPinChange } from './plan.ts';
 import { reconcilePin } from './reconcile.ts';
 import { toPinKey } from './state.ts';
+import { recordChangedTie } from './tied-services.ts';
 import type { AutomaticPinDeps } from './validate.ts';
 
 const intervalMs = 10_000;
@@ -58,6 +59,10 @@ export const startAutomaticPins = (deps: AutomaticPinDeps & Pick<Platform, 'log'
     for (const serviceName of pins.listOptOuts(clusterId))
       if (!services.has(serviceName) && !hasLeftData(deps, clusterId, serviceName))
         await pins.save({ clusterId, serviceName, hostIds: [] });
+    for (const { serviceName, tie } of pins.list(clusterId)) {
+      const service = tie === undefined ? undefined : services.get(serviceName);
+      if (service) await recordChangedTie(deps, cluster, service);
+    }
     const names = new Set([
       ...pins.list(clusterId).map(({ serviceName }) => serviceName),
       ...[...services].flatMap(([name, service]) => (mayNeedPin(service) ? name : [])),

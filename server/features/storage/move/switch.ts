@@ -27,7 +27,12 @@ export const switchToCopy = (
       write: async (tx) => {
         for (const { name: serviceName } of services)
           cacheUpdates.push(
-            await pins.saveInTransaction(tx, { clusterId, serviceName, hostIds: [target.hostId] }),
+            await pins.saveInTransaction(tx, {
+              clusterId,
+              serviceName,
+              hostIds: [target.hostId],
+              tie: undefined,
+            }),
           );
         cacheUpdates.push(await moves.saveInTransaction(tx, { ...move, phase: 'SWITCHED' }));
       },

@@ -21,7 +21,12 @@ import {
   isSelectedByLabel,
   isSharedOn,
 } from './local-data.ts';
-import { suggestConcurrentWriters, suggestDisposable, suggestLabelInSpec } from './remedies.ts';
+import {
+  suggestConcurrentWriters,
+  suggestDisposable,
+  suggestLabelInSpec,
+  suggestStopFirst,
+} from './remedies.ts';
 import type { ImpactService, ImpactState } from './state.ts';
 
 type DataRisks = Pick<ServiceImpact, 'droppedData' | 'exclusiveMounts' | 'hasTwoWriters' | 'jointVolumes'>;
@@ -165,10 +170,7 @@ export const warnAboutDroppedData = (
 const warnAboutTwoWriters = (service: ServiceImpact): Warning => {
   const { serviceId, name, exclusiveMounts = [] } = service;
   const risk = `write to the ${formatNames(exclusiveMounts, 3)} at once, which can corrupt a database`;
-  const stopFirstStep = nextStep(
-    `Use the order stop-first for ${name}, also in its stack file`,
-    skep.updateService(name, { 'update-order': 'stop-first', 'rollback-order': 'stop-first' }),
-  );
+  const stopFirstStep = suggestStopFirst(name);
   return {
     code: 'TWO_WRITERS',
     dataRisk: 'TWO_WRITERS',

@@ -45,6 +45,9 @@ export const suggestStartFirst = (name: string): NextStep =>
     skep.updateService(name, { 'update-order': 'start-first' }),
   );
 
+export const suggestStopFirst = (name: string): NextStep =>
+  mutationStep(`Use the order stop-first for ${name}, also in its stack file`, skep.useStopFirst(name));
+
 export const moveDataStep = repeatStep('Move the volumes to other nodes first', '--move-data');
 
 /** @param hosts needed if the change moves the service, because Skep then no longer chooses them by itself. */

@@ -13,6 +13,7 @@ import { analyzeRollouts, assessRollout, planRollout, type Rollout } from '../..
 import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import type { Task } from '../../tasks/tasks.ts';
 import { warnAboutPinConflict } from '../data/pins/conflict-warning.ts';
+import { warnAboutHoldLimits } from '../data/pins/hold-warnings.ts';
 import { type LocalDataDeps, warnAboutServiceData } from '../data/warnings/local-data-warnings.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
@@ -115,9 +116,10 @@ export const predictSpecChanges = async (
   const services = (await assessRollouts(deps, cluster, rollouts.flat()))
     .map((service) => withDataFate(service, dataWarnings))
     .sort(compareServiceImpacts);
-  const conflicts = await mapInSlices(changes, ({ current, spec }) =>
-    warnAboutPinConflict(cluster, current, spec, dataWarnings),
-  );
+  const conflicts = await mapInSlices(changes, (change) => [
+    ...warnAboutPinConflict(cluster, change, dataWarnings),
+    ...warnAboutHoldLimits(change.current, change.spec),
+  ]);
   return {
     analysis: services.length === 0 ? null : { services, unchecked: [] },
     warnings: [...conflicts.flat(), ...dataWarnings, ...(wait ? warnAboutShortDeadline(started, wait) : [])],

@@ -174,8 +174,9 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       }
       const changeWarnings = current ? await warnOfChanges(deps, plan, current, target) : [];
       // Docker's own rollback replaces tasks in the order of the rollback policy.
-      const UpdateConfig = target.spec[plan.method === 'NATIVE' ? 'RollbackConfig' : 'UpdateConfig'];
-      const spec = { ...target.spec, UpdateConfig };
+      const { UpdateConfig, RollbackConfig } = target.spec;
+      const swapped = { ...target.spec, UpdateConfig: RollbackConfig, RollbackConfig: UpdateConfig };
+      const spec = plan.method === 'NATIVE' ? swapped : target.spec;
       return {
         effect: await predictServiceEffect(deps, cluster, [{ read: current, spec }]),
         warnings: [

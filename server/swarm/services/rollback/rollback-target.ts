@@ -2,6 +2,8 @@
 
 import { isInStackScope } from '../../../../shared/grants.ts';
 import type { Json } from '../../../../shared/json.ts';
+import { hasMultiHostPin, hasPin } from '../../../../shared/service-pins.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { hasPlacement } from '../../../../shared/spec-policy/placement.ts';
 import { carryOverAdditions } from '../../../../shared/user-spec.ts';
@@ -16,7 +18,7 @@ import {
   withoutForceUpdate,
 } from '../../versions/service-state.ts';
 import type { VersionContent } from '../../versions/version.ts';
-import { withStoredPin } from '../data/pins/keep-pin.ts';
+import { carryOverPinToWrite, withStoredPin } from '../data/pins/keep-pin.ts';
 import type { ServicesDeps } from '../deps.ts';
 import { needsForcedUpdate } from '../moved-tasks.ts';
 import type { StoredSpec } from '../privileged.ts';
@@ -108,8 +110,17 @@ export const readRollbackTarget = async (
     (await deps.versions.readContent({ ...toServiceSubject(clusterId, name), number: source.number }));
   const stored = source?.isPrevious ? content?.previousSpec : content?.services[0]?.spec;
   const spec = stored ?? current?.stored.previous ?? current?.stored.spec ?? {};
+  const keepPin = (from: ServiceSpec, next: ServiceSpec): ServiceSpec => {
+    const pinned = carryOverPinToWrite(deps, clusterId, from, next);
+    // Docker's own rollback must stay possible after the write that has added or removed the limit of replicas.
+    return hasPin(pinned) && !stored && hasPin(next) && !hasMultiHostPin(pinned) && !hasMultiHostPin(next)
+      ? next
+      : pinned;
+  };
   return {
-    spec: current ? carryOverAdditions(current.stored.spec, spec) : withStoredPin(deps, clusterId, spec),
+    spec: current
+      ? carryOverAdditions(current.stored.spec, spec, keepPin)
+      : withStoredPin(deps, clusterId, spec),
     hostNetworks: [...(content ? listHostNetworkIds(content) : []), ...(current?.stored.hostNetworks ?? [])],
   };
 };

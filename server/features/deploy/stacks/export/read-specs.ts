@@ -1,6 +1,8 @@
 // Reads the running services of a stack, and its networks and configs, in the form that the export converts.
+
 import type { Network } from '../../../../../protocol/results/networks.ts';
-import { carryOverPin } from '../../../../../shared/service-pins.ts';
+import { addPin, hasMultiHostPin, hasPin } from '../../../../../shared/service-pins.ts';
+import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { subnetContains } from '../../../../platform/subnet.ts';
 import type { Cluster } from '../../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../../swarm/clusters/find.ts';
@@ -21,6 +23,10 @@ import { createNetworkNameResolver, type DeployedService, getStackLabel } from '
 import type { ExportedConfig, ExportedNetwork } from './declarations.ts';
 import { readNewestContent } from './newest-content.ts';
 import type { StackSpecs } from './to-stack-file.ts';
+
+/** `docker stack deploy` would drop a pin that the file lacks. The limit of a pin on one host would pass for the user's own. */
+const exportPin = (engineSpec: ServiceSpec, userSpec: ServiceSpec): ServiceSpec =>
+  hasPin(engineSpec) ? addPin(userSpec, hasMultiHostPin(engineSpec)) : userSpec;
 
 /** Something of the running stack that the file does not reproduce. `fields` are Docker's. */
 export type ExportLimitation = { name: string; fields: string[]; message: string };
@@ -140,8 +146,7 @@ export const toRunningStack = (
     name,
     services: services.map((service) => ({
       name: service.name,
-      // The constraint of a pin is exported, because `docker stack deploy` would drop it otherwise.
-      spec: carryOverPin(
+      spec: exportPin(
         service.engineSpec,
         isScheduled(service) ? withoutReplicas(service.spec) : service.spec,
       ),

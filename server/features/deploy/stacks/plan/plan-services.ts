@@ -12,7 +12,7 @@ import {
   getServiceImage,
   resolveRegistryAuth,
 } from '../../../../swarm/registries/credentials.ts';
-import { withStoredPin } from '../../../../swarm/services/data/pins/keep-pin.ts';
+import { carryOverPinToWrite, withStoredPin } from '../../../../swarm/services/data/pins/keep-pin.ts';
 import { listHostNames } from '../../../../swarm/services/data/pins/labels.ts';
 import type { ServiceRead } from '../../../../swarm/services/read.ts';
 import {
@@ -128,7 +128,15 @@ export const planServices = async (
       isRollback && found && lacksAuth ? findPreviousAuthImage(getSpecImage(desired), found) : undefined;
     return {
       spec: found
-        ? carryOverAdditions(found.engineSpec, withOrderOfTasks(desired, found))
+        ? carryOverAdditions(found.engineSpec, withOrderOfTasks(desired, found), (current, next) =>
+            carryOverPinToWrite(
+              deps,
+              clusterId,
+              current,
+              next,
+              hasPin(current) && !isRollback && diffServiceSpec(found, next, networkName).restartsTasks,
+            ),
+          )
         : withStoredPin(deps, clusterId, desired),
       ...(registryAuth !== null && { registryAuth }),
       ...(previousAuthImage !== undefined && { previousAuthImage }),

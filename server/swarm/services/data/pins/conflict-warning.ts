@@ -1,7 +1,7 @@
 // Warns before a change gives a pinned service a constraint or a number of replicas that does not fit its pin.
 
 import { formatNames } from '../../../../../shared/format-names.ts';
-import { hasPin } from '../../../../../shared/service-pins.ts';
+import { hasOneReplicaPin, hasPin } from '../../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { formatList } from '../../../../../shared/wording.ts';
 import type { Warning } from '../../../../operations/operation.ts';
@@ -11,6 +11,7 @@ import { mutationStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../clusters/cluster.ts';
 import { getStackName } from '../../../clusters/object-rules/stack-scope.ts';
+import { suggestConcurrentWriters, suggestStopFirst } from '../../../nodes/impact/remedies.ts';
 import type { SettableFields } from '../../swarm-service.ts';
 import { getReplicas } from '../warnings/start-warnings.ts';
 import { hasPinLabel } from './labels.ts';
@@ -114,19 +115,53 @@ const warnAboutReplicas = (
   ];
 };
 
+/** The limit outlasts a write through Skep only if docker has already asked for the second task (replica-limit.ts). */
+const warnAboutBlockedTask = (
+  current: CurrentService,
+  spec: ServiceSpec,
+  replacesAll: boolean,
+): Warning[] => {
+  const [name, replicas] = [spec.Name ?? '', getReplicas(spec)];
+  const startsFirst = replacesAll && replicas === 1 && spec.UpdateConfig?.Order === 'start-first';
+  if (!current || !hasOneReplicaPin(spec) || (replicas < 2 && !startsFirst)) return [];
+  const subject = serviceSubject(
+    { serviceId: current.id, name },
+    `has ${startsFirst ? 'the order start-first' : `${replicas} replicas`}, but its pin allows one task on its data, so a task stays pending`,
+  );
+  const startsTasks = replacesAll || replicas > getReplicas(current.spec);
+  return [
+    withMessage(
+      {
+        code: 'PIN_CONFLICT',
+        ...(startsTasks && { dataRisk: 'CONTRADICTS_PIN' as const }),
+        target: current.id,
+        title: `the pin of ${name} keeps a task pending`,
+        subjects: [subject],
+        nextSteps: [
+          startsFirst
+            ? suggestStopFirst(name)
+            : mutationStep('Run one replica, also in its stack file', skep.scaleService(name, 1)),
+          suggestConcurrentWriters({ name }),
+        ],
+      },
+      formatSubject(subject),
+    ),
+  ];
+};
+
 /** @param dataWarnings those about the same change. */
 export const warnAboutPinConflict = (
   cluster: Cluster,
-  current: CurrentService,
-  spec: ServiceSpec | null,
+  { current, spec, replacesAll }: { current: CurrentService; spec: ServiceSpec | null; replacesAll: boolean },
   dataWarnings: readonly Warning[],
 ): Warning[] => {
   if (!spec || !hasPin(spec)) return [];
   const { service } = toPinCandidate(spec);
   const pinned = listPinnedNodes(cluster, service.name);
+  const blocked = warnAboutBlockedTask(current, spec, replacesAll);
   return [
     ...warnAboutConstraints(current, service, pinned),
-    ...warnAboutReplicas(current, spec, pinned, dataWarnings),
+    ...(blocked.length > 0 ? blocked : warnAboutReplicas(current, spec, pinned, dataWarnings)),
   ];
 };
 

@@ -1,29 +1,80 @@
 // Keeps the pin of a service through other changes, and gives it to a service that is created again.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../../../../protocol/commands.ts';
 import type { Json } from '../../../../../shared/json.ts';
-import { carryOverPin, followsPin, hasPin, removePin } from '../../../../../shared/service-pins.ts';
+import {
+  addOneHostPin,
+  carryOverPin,
+  followsPin,
+  hasMultiHostPin,
+  hasOneReplicaPin,
+  hasPin,
+  removePin,
+} from '../../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import { applySpecChange } from '../../../../../shared/spec-policy/apply-change.ts';
+import type { Hosts } from '../../../../hosts/registry.ts';
 import { mutationStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import { hasLocalData } from '../../../nodes/impact/local-data.ts';
 import { toImpactService } from '../../../nodes/impact/state.ts';
-import { predictSpec } from '../../moved-tasks.ts';
+import { predictSpec, predictSpecWithEnv } from '../../moved-tasks.ts';
 import { readServiceOptions, type ServiceOptionsInput, toSpecChange } from '../../options.ts';
+import { listReplacedFields } from '../../rollout/replacement.ts';
 import type { SettableFields } from '../../swarm-service.ts';
 import { hasPinLabel } from './labels.ts';
+import { fitsReplicaLimit, keepsReplicaLimit } from './replica-limit.ts';
 import { refusePin } from './rules.ts';
 import type { PinStore } from './store.ts';
+import { hasTieMoved } from './tie.ts';
 import { pickPinParts, withPin } from './write-spec.ts';
 
 type Update = CommandBodyOf<'UpdateService'>;
 
-/** Applies a change to a spec, which has a pin afterwards if, and only if, it has one now. */
-export const applyKeepingPin = (current: Json, apply: (spec: Json) => Json): Json => {
+export type KeepPinDeps = {
+  pins: Pick<PinStore, 'find'>;
+  clusters: Pick<Clusters, 'find'>;
+  hosts: Pick<Hosts, 'find'>;
+};
+
+const leavesTie = ({ pins, clusters, hosts }: KeepPinDeps, clusterId: string, spec: ServiceSpec): boolean => {
+  const [cluster, name] = [clusters.find(clusterId), spec.Name ?? ''];
+  const constraints = spec.TaskTemplate?.Placement?.Constraints ?? [];
+  return !!cluster && hasTieMoved(hosts, cluster, pins.find(clusterId, name), { name, constraints });
+};
+
+/**
+ * Returns `next` with the pin that it has after a user's write through Skep. Unlike `carryOverPin`, it adjusts the limit
+ * of replicas, and ends a pin that the user's own constraint has left.
+ * @param replacesTasks whether the write does so anyway.
+ */
+export const carryOverPinToWrite = (
+  deps: KeepPinDeps,
+  clusterId: string,
+  current: ServiceSpec,
+  next: ServiceSpec,
+  replacesTasks = false,
+): ServiceSpec => {
+  if (!hasPin(current) || hasMultiHostPin(current)) return carryOverPin(current, next);
+  if (leavesTie(deps, clusterId, next)) return removePin(next);
+  const startsFirstTask = current.Mode?.Replicated?.Replicas === 0 && next.Mode?.Replicated?.Replicas === 1;
+  return addOneHostPin(next, keepsReplicaLimit(current, next, replacesTasks || startsFirstTask));
+};
+
+/** Applies a change to a spec, which gets no pin by that, and keeps its pin as `carryOverPinToWrite` does. */
+export const applyKeepingPin = (
+  deps: KeepPinDeps,
+  clusterId: string,
+  current: Json,
+  apply: (spec: Json) => Json,
+  replacesTasks = false,
+): Json => {
   const result = apply(current);
-  return hasPin(current) || hasPin(result) ? carryOverPin(current, apply(removePin(current))) : result;
+  return hasPin(current) || hasPin(result)
+    ? carryOverPinToWrite(deps, clusterId, current, apply(removePin(current)), replacesTasks)
+    : result;
 };
 
 /** Completes the requested lists with what the pin of the resulting spec keeps in them. They are only for checks. */
@@ -34,14 +85,29 @@ export const withPinOptions = (requested: ServiceOptionsInput, result: Json): Se
 };
 
 /** Rewrites an update so that its result is that of `applyKeepingPin`. */
-export const keepPin = (update: Update, current: Json): Update => {
-  const { before, change } = update;
-  const result = predictSpec(current, update);
-  const parts = pickPinParts(applyKeepingPin(current, (spec) => predictSpec(spec, update)));
+export const keepPin = (deps: KeepPinDeps, clusterId: string, update: Update, current: Json): Update => {
+  const { before, change, forceUpdate } = update;
+  const result: ServiceSpec = predictSpec(current, update);
+  const replacesTasks =
+    hasPin(current) &&
+    (forceUpdate || listReplacedFields(current, predictSpecWithEnv(current, update)).length > 0);
+  const next: ServiceSpec = applyKeepingPin(
+    deps,
+    clusterId,
+    current,
+    (spec) => predictSpec(spec, update),
+    replacesTasks,
+  );
+  const parts = pickPinParts(next);
   if (isDeepStrictEqual(parts, pickPinParts(result))) return update;
+  const MaxReplicas = next.TaskTemplate?.Placement?.MaxReplicas ?? 0;
+  // A change keeps the fields that it omits.
+  const limit = result.TaskTemplate?.Placement?.MaxReplicas
+    ? { TaskTemplate: { Placement: { MaxReplicas } } }
+    : {};
   return {
     ...update,
-    change: applySpecChange(change, parts),
+    change: applySpecChange(applySpecChange(change, parts), limit),
     ...(before && { before: applySpecChange(before, pickPinParts(current)) }),
   };
 };
@@ -62,23 +128,33 @@ export const assertEditKeepsPin = (name: string, current: Json, from: Json, spec
  * Returns the spec of a new service with the pin of its name. Without a record, the constraint of an exported file
  * stays only if a node has its label. An automatic pin does not pass to a service without local data.
  */
-export const withStoredPin = (
-  { pins, clusters }: { pins: Pick<PinStore, 'find'>; clusters: Pick<Clusters, 'find'> },
-  clusterId: string,
-  spec: ServiceSpec,
-): ServiceSpec => {
+export const withStoredPin = (deps: KeepPinDeps, clusterId: string, spec: ServiceSpec): ServiceSpec => {
   const name = spec.Name ?? '';
-  const pin = pins.find(clusterId, name);
+  const pin = deps.pins.find(clusterId, name);
+  if (leavesTie(deps, clusterId, spec)) return removePin(spec);
   if (pin && (!pin.isAutomatic || hasLocalData(toImpactService('', spec))))
-    return withPin(spec, pin.hostIds.length);
-  const nodes = hasPin(spec) ? [...(clusters.find(clusterId)?.nodes.values() ?? [])] : [];
-  return nodes.some((node) => hasPinLabel(node, name)) ? spec : removePin(spec);
+    return pin.hostIds.length === 1
+      ? addOneHostPin(spec, fitsReplicaLimit(spec))
+      : withPin(spec, pin.hostIds.length);
+  const nodes = hasPin(spec) ? [...(deps.clusters.find(clusterId)?.nodes.values() ?? [])] : [];
+  if (!nodes.some((node) => hasPinLabel(node, name))) return removePin(spec);
+  return hasOneReplicaPin(spec) ? addOneHostPin(spec, fitsReplicaLimit(spec)) : spec;
 };
+
+/** Returns the parts of a service's spec that show its pin. */
+export const toPinSpec = ({
+  name,
+  labels,
+  constraints,
+  maxReplicasPerNode,
+}: SettableFields): ServiceSpec => ({
+  ...toSpecChange({ labels, constraints, maxReplicasPerNode }),
+  Name: name,
+});
 
 /** Returns the fields of a service as its user set them. */
 export const withoutPinFields = <Fields extends SettableFields>(service: Fields): Fields => {
   if (!followsPin(service)) return service;
-  const { name, labels, constraints, maxReplicasPerNode } = service;
-  const spec = removePin({ ...toSpecChange({ labels, constraints, maxReplicasPerNode }), Name: name });
+  const spec = removePin(toPinSpec(service));
   return { ...service, ...readServiceOptions(spec, 'labels', 'constraints', 'maxReplicasPerNode') };
 };

@@ -1,6 +1,7 @@
 // The pinService action: keeps a service on the hosts that have its data.
 
 import * as z from 'zod';
+import { hasPin } from '../../../../../shared/service-pins.ts';
 import { defineAction, type Run } from '../../../../operations/action.ts';
 import { optional } from '../../../../operations/input.ts';
 import { defineMutation } from '../../../../operations/mutation.ts';
@@ -9,7 +10,9 @@ import { waitFor } from '../../../../operations/wait.ts';
 import { ignoreFailure } from '../../../../platform/failure.ts';
 import { referenceSchema } from '../../../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster, requireCluster } from '../../../clusters/find.ts';
+import { getStackName } from '../../../clusters/object-rules/stack-scope.ts';
 import { isSchedulable } from '../../../nodes/impact/cluster-model.ts';
+import { requireService } from '../../deps.ts';
 import { deadlineSchema } from '../../input.ts';
 import type { ServiceRead } from '../../read.ts';
 import {
@@ -70,6 +73,15 @@ export const pinServiceAction = (deps: PinDeps) => {
     // Swarm enforces constraints only on active nodes.
     const message = `${service.name} is pinned, but still has a task on another node. Docker stops it when that node is active`;
     run.warn({ code: 'TASKS_NOT_MOVED', message, target: service.id });
+  };
+
+  /** The stack file still lacks the pin, which a fully protected cluster keeps reporting. */
+  const recordDroppedPin = async (clusterId: string, { service }: ServiceRead): Promise<void> => {
+    if (requireCluster(deps.clusters, clusterId).protection !== 'FULL' || getStackName(service) === null)
+      return;
+    const { version } = (await requireService(deps, clusterId, service.id, [service])).service;
+    const pin = deps.pins.find(clusterId, service.name);
+    if (pin) await deps.pins.save({ ...pin, outsideSpec: { serviceVersion: version, hasDroppedPin: true } });
   };
 
   return defineAction({
@@ -143,6 +155,7 @@ export const pinServiceAction = (deps: PinDeps) => {
           serviceName: name,
           hostIds,
           isAutomatic: false,
+          tie: undefined,
           labelRestoredAt: undefined,
         });
         recordPinChange(run, target, plan, listHostNames(deps, hostIds));
@@ -152,6 +165,8 @@ export const pinServiceAction = (deps: PinDeps) => {
         await writePinLabels(deps, run, clusterId, name);
         if (!before) return;
         await applyPinToSpec(deps, run, clusterId, before, hostIds.length);
+        if (plan.previous.length > 0 && !hasPin(before.stored.spec))
+          await recordDroppedPin(clusterId, before);
         const nodeIds = listNodeIdsOfHosts(deps.hosts, hostIds);
         if (!isOnlyOn(nodeIds, before)) await awaitEviction(run, clusterId, before, nodeIds);
         if (mustAwaitTasks(clusterId, before, nodeIds)) await awaitTasks(deps, run, target, plan, before);

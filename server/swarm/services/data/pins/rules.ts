@@ -16,6 +16,7 @@ import type { Task } from '../../../tasks/tasks.ts';
 import { getServiceKind } from '../../kinds/service-kind.ts';
 import { toSpecChange } from '../../options.ts';
 import { parseSettableFields, type SettableFields } from '../../swarm-service.ts';
+import { listStartFirstPolicies } from './replica-limit.ts';
 import type { PinStore } from './store.ts';
 
 export const refusePin = (message: string, ...steps: NextStep[]): Failure =>
@@ -41,11 +42,6 @@ export const findRunRisk = (read: { service: SettableFields; tasks: readonly Tas
 
 const getReplicas = (spec: ServiceSpec | null): number => spec?.Mode?.Replicated?.Replicas ?? 0;
 
-const findStartFirstPolicy = (spec: ServiceSpec | null): 'update' | 'rollback' | null => {
-  if (spec?.UpdateConfig?.Order === 'start-first') return 'update';
-  return spec?.RollbackConfig?.Order === 'start-first' ? 'rollback' : null;
-};
-
 /**
  * A pin on several hosts allows one task on each, so another replica or a task that starts first would wait forever.
  * @param before the current spec. A conflict that it has already does not block other changes.
@@ -56,7 +52,7 @@ const findMultiHostConflict = (
   before: ServiceSpec | null = null,
 ): Failure | null => {
   if (hostCount < 2) return null;
-  const [name, replicas, policy] = [spec.Name ?? '', getReplicas(spec), findStartFirstPolicy(spec)];
+  const [name, replicas, policy] = [spec.Name ?? '', getReplicas(spec), listStartFirstPolicies(spec)[0]];
   const limit = `a pin on ${hostCount} hosts allows one task on each`;
   if (replicas > hostCount && replicas > getReplicas(before))
     return refusePin(
@@ -64,7 +60,7 @@ const findMultiHostConflict = (
       nextStep(`Use at most ${hostCount} replicas`),
       nextStep('To pin it to more hosts, name each of them', skep.pinService(name, ['HOST', 'HOST'])),
     );
-  return policy && !findStartFirstPolicy(before)
+  return policy && listStartFirstPolicies(before).length === 0
     ? refusePin(
         `${name} cannot have the ${policy} order start-first, because ${limit}`,
         nextStep(`Use the ${policy} order stop-first`),

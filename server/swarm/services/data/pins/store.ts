@@ -7,6 +7,8 @@ import type { Clusters } from '../../../clusters/registry.ts';
 type PinDetails = {
   /** The cluster's protection has added the pin, and removes it when the service no longer needs it. */
   isAutomatic?: boolean | undefined;
+  /** The user's own constraint that ties the service to its node, if an automatic pin exists only for the hold (tie.ts). */
+  tie?: string | undefined;
   /**
    * Set if a tool other than Skep deploys the service, so that its file may name the label. While the service has
    * `serviceVersion`, the last change of its spec was Skep's pin, so the file is known to lack the constraint.
@@ -29,7 +31,7 @@ export type PinStore = {
   hasOptOut(clusterId: string, serviceName: string): boolean;
   /** Returns the names of the services, in lower case. */
   listOptOuts(clusterId: string): string[];
-  /** Adds or replaces a pin, and keeps the details that it leaves out. One without hosts is removed, unless it is an opt-out. */
+  /** Adds or replaces a pin, and keeps the details that it leaves out. One without hosts is removed, unless it is an opt-out or names its tie. */
   save(pin: PinRecord): Promise<void>;
   /**
    * Like `save`, in the caller's transaction.
@@ -70,7 +72,7 @@ export const createPinStore = async ({
     const earlier = pin.isOptOut ? null : find(pin.clusterId, pin.serviceName);
     const record = { ...earlier, ...pin, serviceName: pin.serviceName.toLowerCase() };
     const { clusterId, serviceName, hostIds, ...details } = record;
-    const exists = hostIds.length > 0 || pin.isOptOut;
+    const exists = hostIds.length > 0 || pin.isOptOut || pin.tie !== undefined;
     await tx.servicePin.deleteMany({ where: { clusterId, serviceName } });
     if (exists)
       await tx.servicePin.create({
@@ -97,14 +99,19 @@ export const createPinStore = async ({
     [...records.values()].filter(
       (pin) => !clusters.find(pin.clusterId) || listKnownHostIds(pin).length < pin.hostIds.length,
     );
-  /** The service keeps its constraint, so it waits instead of starting without its data. */
+  /** The service keeps its constraint, so it waits instead of starting without its data. The protection ends the pin for a tie. */
   const dropForgotten = async (): Promise<void> => {
     if (listOutdated().length === 0) return;
     const write = async (tx: Transaction): Promise<(() => void)[]> => {
       const updates: (() => void)[] = [];
       for (const pin of listOutdated())
         updates.push(
-          await saveInTransaction(tx, { ...pin, hostIds: listKnownHostIds(pin), isOptOut: false }),
+          await saveInTransaction(tx, {
+            ...pin,
+            hostIds: listKnownHostIds(pin),
+            isOptOut: false,
+            ...(!clusters.find(pin.clusterId) && { tie: undefined }),
+          }),
         );
       return updates;
     };

@@ -21,6 +21,7 @@ import {
 } from './apply-pin.ts';
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
 import { listHostNames, listPinNodes, writePinLabels } from './labels.ts';
+import { listExclusiveMounts } from './replica-limit.ts';
 import { type PinDeps, resolvePinTarget } from './resolve.ts';
 import { formatData, type PinSubject, toDataFinding, warnOfRestart } from './validate-pin.ts';
 
@@ -62,6 +63,19 @@ const validateUnpin = async (deps: PinDeps, subject: PinSubject): Promise<Valida
     `${name} may later start without its data`,
     `may start on another node at its next restart, without its data: ${formatData(places)}`,
   );
+  if (deps.pins.find(cluster.id, name)?.tie !== undefined) {
+    const detail =
+      'stays on its node, but after a network cut, its new task may start while the old one still writes';
+    const finding = toDataFinding(subject, `two tasks of ${name} may write to the same data`, detail);
+    const isAtRisk = places.length > 0 && listExclusiveMounts(stored.spec).length > 0;
+    return {
+      warnings: [
+        ...(isAtRisk ? [{ code: 'TWO_WRITERS' as const, target: service.id, ...finding }] : []),
+        ...warnOfRestart(deps, cluster.id, read),
+      ],
+      effect: noEffect,
+    };
+  }
   const change = {
     current: { id: service.id, spec: stored.spec, tasks },
     spec: removePin(stored.spec),

@@ -1,7 +1,7 @@
 // Finds the services that have local data and no pin, and decides which of them `skep service pin --all` skips.
 
 import { formatNames } from '../../../../../shared/format-names.ts';
-import { followsPin, getPinnedName } from '../../../../../shared/service-pins.ts';
+import { followsPin } from '../../../../../shared/service-pins.ts';
 import { mutationStep, type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
@@ -10,7 +10,7 @@ import { disposableLabel, formatAnonymousData, hasLocalData } from '../../../nod
 import { suggestDisposable, suggestKeepingWithData } from '../../../nodes/impact/remedies.ts';
 import { toNodeReference } from '../../../nodes/node-reference.ts';
 import type { SavedCredentials } from '../../../registries/saved.ts';
-import { matchesAllConstraints, matchesConstraint, parseConstraint } from '../../../tasks/constraints.ts';
+import { matchesAllConstraints } from '../../../tasks/constraints.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { getServiceKind } from '../../kinds/service-kind.ts';
 import { listTasksWithOlderCredentials } from '../../moved-tasks.ts';
@@ -21,6 +21,7 @@ import { type DataPlace, isHome, isLocal } from '../locate-data.ts';
 import { listCachedMounts, locateCachedData } from '../service-data.ts';
 import { findOpenUpdate } from './rollback-loss.ts';
 import { findPinObstacle } from './rules.ts';
+import { namesOneNode } from './tie.ts';
 import { findSeparatedSharer } from './volume-sharers.ts';
 
 export const pinSkipReasons = {
@@ -54,14 +55,6 @@ export type UnpinnedDeps = {
 export const mayNeedPin = (service: CachedService): boolean =>
   service.mounts.length > 0 && !service.mode.startsWith('GLOBAL') && !followsPin(service);
 
-/** A role or an ordinary label does not count, because the next node that joins may have it too. */
-const namesOneNode = ({ nodes }: Cluster, text: string): boolean => {
-  if (getPinnedName(text) !== null)
-    return [...nodes.values()].filter((node) => matchesConstraint(text, node)).length === 1;
-  const constraint = parseConstraint(text);
-  return constraint?.isEqual === true && /^node\.(?:id|hostname)$/i.test(constraint.key);
-};
-
 /** Returns the step that ties a service to the nodes with its data, if it cannot have a pin. */
 export const suggestConstraint = (
   { nodes }: Cluster,
@@ -83,6 +76,7 @@ const assess = (
   cluster: Cluster,
   read: { service: CachedService; tasks: Task[] },
   places: readonly DataPlace[],
+  ignoresTie: boolean,
 ): UnpinnedService => {
   const { service } = read;
   const { name, image, labels, replicas } = service;
@@ -99,7 +93,7 @@ const assess = (
     return toResult('WOULD_RESTART', 'runs on another node than the one with its data', step);
   }
   const tie = service.constraints.find((text) => namesOneNode(cluster, text));
-  if (tie) return toResult('TIED_TO_NODE', `is already tied to one node by ${tie}`);
+  if (tie && !ignoresTie) return toResult('TIED_TO_NODE', `is already tied to one node by ${tie}`);
 
   const nodeIds = [...new Set(places.map(({ nodeId }) => nodeId))];
   const nodes = nodeIds.flatMap((id) => cluster.nodes.get(id) ?? []);
@@ -152,18 +146,22 @@ const assess = (
   return toResult(null, `has data on ${nodes[0]?.hostname} and no pin`, suggestKeepingWithData(name));
 };
 
-/** Returns null if the service is pinned or global, or mounts no local data. */
+/**
+ * Returns null if the service is pinned or global, or mounts no local data.
+ * @param ignoresTie assesses a service that its own constraint ties to one node like any other.
+ */
 export const findUnpinnedData = (
   deps: UnpinnedDeps,
   cluster: Cluster,
   service: CachedService,
   tasks: readonly Task[],
+  ignoresTie = false,
 ): UnpinnedService | null => {
   if (!mayNeedPin(service)) return null;
   const homes = locateCachedData(deps, cluster, service, tasks).filter(isHome);
   if (homes.length > 0 && !homes.some(isLocal)) return null;
   if (homes.length > 0 || hasLocalData({ mounts: listCachedMounts(service, tasks) }))
-    return assess(deps, cluster, { service, tasks: [...tasks] }, homes.filter(isLocal));
+    return assess(deps, cluster, { service, tasks: [...tasks] }, homes.filter(isLocal), ignoresTie);
   const labels = service.labels.filter(({ key }) => key !== disposableLabel);
   if (!hasLocalData({ mounts: listCachedMounts({ ...service, labels }, tasks) })) return null;
   const message = `${service.name} has only disposable data`;

@@ -1,7 +1,7 @@
 // Chooses the hosts of a pin, and checks them against the service's data, constraints and tasks.
 
 import { formatNames } from '../../../../../shared/format-names.ts';
-import { pinLabelValue, removePin, toPinLabel } from '../../../../../shared/service-pins.ts';
+import { hasPin, pinLabelValue, removePin, toPinLabel } from '../../../../../shared/service-pins.ts';
 import type { ValidationWithEffect } from '../../../../operations/action.ts';
 import type { Guard, Warning } from '../../../../operations/operation.ts';
 import type { LocalData } from '../../../../operations/service-impact.ts';
@@ -22,7 +22,9 @@ import { isFromLaterMove } from '../inventory/stale-copies.ts';
 import type { DataPlace } from '../locate-data.ts';
 import { locateServiceData } from '../service-data.ts';
 import { warnOfScaledAwayData } from '../warnings/scaled-away.ts';
+import { warnAboutStartFirst } from '../warnings/start-first-warning.ts';
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
+import { warnAboutHoldLimits } from './hold-warnings.ts';
 import { listNodeIdsOfHosts } from './labels.ts';
 import type { PinDeps } from './resolve.ts';
 import { suggestPinToRestoredData } from './restored-data.ts';
@@ -243,7 +245,12 @@ const predictEffect = async (
   );
   const current = { id: read.service.id, spec: removePin(read.stored.spec), tasks: read.tasks };
   const change = { current, spec: withPin(read.stored.spec, nodeIds.length), replacesAll: false };
-  return predictSpecChanges(deps, { ...cluster, nodes }, [change], []);
+  const effect = await predictSpecChanges(deps, { ...cluster, nodes }, [change], []);
+  if (!hasPin(read.stored.spec))
+    return { ...effect, warnings: [...effect.warnings, ...warnAboutStartFirst(cluster, change, [])] };
+  // These came with the pin that the service has already.
+  const known = warnAboutHoldLimits(current, change.spec).map(({ code }) => code);
+  return { ...effect, warnings: effect.warnings.filter(({ code }) => !known.includes(code)) };
 };
 
 /** @throws Failure INVALID_ARGUMENT */

@@ -1,8 +1,15 @@
 // Adds the constraint of a pin to a service, or removes it. Neither needs host access, and neither makes a version.
+
 import { isDeepStrictEqual } from 'node:util';
 import { capabilities } from '../../../../../protocol/capabilities.ts';
 import type { Json } from '../../../../../shared/json.ts';
-import { addPin, removePin } from '../../../../../shared/service-pins.ts';
+import {
+  addOneHostPin,
+  addPin,
+  hasMultiHostPin,
+  hasPin,
+  removePin,
+} from '../../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
 import type { Actor } from '../../../../audit/actor.ts';
 import type { Run } from '../../../../operations/action.ts';
@@ -11,10 +18,16 @@ import { getServicePlace } from '../../../clusters/object-rules/stack-scope.ts';
 import type { ServicesDeps } from '../../deps.ts';
 import type { ServiceRead } from '../../read.ts';
 import { toAccessRequest, writeSpec } from '../../write-housekeeping.ts';
+import { fitsReplicaLimit } from './replica-limit.ts';
 
-/** @param hostCount the number of pinned hosts, or 0 for no pin. */
-export const withPin = (spec: ServiceSpec, hostCount: number): ServiceSpec =>
-  hostCount === 0 ? removePin(spec) : addPin(spec, hostCount > 1);
+/**
+ * A pin on one host that the spec has already stays as it is, because its limit of replicas alone is worth no write.
+ * @param hostCount the number of pinned hosts, or 0 for no pin.
+ */
+export const withPin = (spec: ServiceSpec, hostCount: number): ServiceSpec => {
+  if (hostCount !== 1) return hostCount === 0 ? removePin(spec) : addPin(spec, true);
+  return hasPin(spec) && !hasMultiHostPin(spec) ? spec : addOneHostPin(spec, fitsReplicaLimit(spec));
+};
 
 /** Returns the parts of a spec that a pin can affect. */
 export const pickPinParts = ({ Labels, TaskTemplate }: ServiceSpec): Json => {

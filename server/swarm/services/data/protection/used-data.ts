@@ -33,7 +33,11 @@ export const isCurrentData = (
 ): boolean => {
   if (hasService(deps.state, record)) return isInUse(deps, cluster, record);
   const pin = deps.pins.find(cluster.id, record.serviceName ?? '');
+  // The pin for a tie only holds tasks back.
   return (
-    record.role === 'HOME' && holdsLocalData(record) && (pin?.hostIds.includes(record.hostId ?? '') ?? false)
+    pin?.tie === undefined &&
+    record.role === 'HOME' &&
+    holdsLocalData(record) &&
+    (pin?.hostIds.includes(record.hostId ?? '') ?? false)
   );
 };

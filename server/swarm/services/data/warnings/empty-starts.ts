@@ -15,10 +15,17 @@ import type { CachedService, SwarmState } from '../../state.ts';
 import { type DataRecord, holdsLocalData, isOfMount } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import { findPinHosts } from '../pins/offer.ts';
+import type { PinStore } from '../pins/store.ts';
+import { listConstraintsForNewHost } from '../pins/tie.ts';
 import { listCachedMounts } from '../service-data.ts';
 import { adviseWaitingService, listMissedData } from './waiting-tasks.ts';
 
-export type EmptyStartDeps = { state: SwarmState; dataTracker: DataTracker; hosts: HostNames };
+export type EmptyStartDeps = {
+  state: SwarmState;
+  dataTracker: DataTracker;
+  hosts: HostNames;
+  pins: Pick<PinStore, 'find'>;
+};
 
 type NewMachine = {
   hostId: string;
@@ -44,8 +51,12 @@ export type EmptyStart = {
 
 type ServiceWithData = { spec: ImpactService; mounts: StorageMount[]; tasks: readonly Task[] };
 
-const toServiceWithData = (service: CachedService, tasks: readonly Task[]): ServiceWithData => ({
-  spec: toCachedImpactService(service, tasks),
+const toServiceWithData = (
+  pins: EmptyStartDeps['pins'],
+  service: CachedService,
+  tasks: readonly Task[],
+): ServiceWithData => ({
+  spec: { ...toCachedImpactService(service, tasks), constraints: listConstraintsForNewHost(pins, service) },
   tasks,
   mounts: listCachedMounts(service, tasks).filter(({ holdsData }) => holdsData),
 });
@@ -123,14 +134,14 @@ const findEmptyStart = (
  * @returns null if the services of the cluster have not been read.
  */
 export const createEmptyStartFinder = (
-  { state, dataTracker, hosts }: EmptyStartDeps,
+  { state, dataTracker, hosts, pins }: EmptyStartDeps,
   cluster: Cluster,
 ): ((machine: NewMachine) => EmptyStart[]) | null => {
   if (state.readAt(cluster.id).tasks === null) return null;
   const services = state
     .services(cluster.id)
     .filter(({ mounts }) => mounts.length > 0)
-    .map((service) => toServiceWithData(service, state.tasks(cluster.id, service.id)))
+    .map((service) => toServiceWithData(pins, service, state.tasks(cluster.id, service.id)))
     .filter(({ mounts }) => mounts.length > 0);
   const findHosts: FindPinHosts = (id) => findPinHosts({ state, dataTracker, hosts }, cluster, id);
   return (machine) => {

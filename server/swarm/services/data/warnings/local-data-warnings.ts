@@ -37,6 +37,7 @@ import { locateServiceData } from '../service-data.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';
 import { warnAboutSplitVolumes } from './split-volume-warnings.ts';
 import { warnAboutStaleCopies } from './stale-warnings.ts';
+import { warnAboutStartFirst } from './start-first-warning.ts';
 import {
   type FormatAdvice,
   getReplicas,
@@ -228,7 +229,7 @@ export const warnAboutServiceData = async (
   const stale = warnAboutStaleCopies(deps.dataTracker, cluster, changes);
   const isDistinct = ({ code, target, dataRisk }: Warning): boolean =>
     !stale.some((other) => other.code === code && other.target === target && (other.dataRisk || !dataRisk));
-  return [
+  const warnings = [
     ...unmounts.flat(),
     ...stale,
     ...starts.filter(isDistinct),
@@ -237,4 +238,12 @@ export const warnAboutServiceData = async (
     ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)).filter(isDistinct),
     ...warnAboutRemovals(deps, cluster, changes),
   ];
+  const orders = changes.flatMap(({ read, spec }) =>
+    warnAboutStartFirst(
+      cluster,
+      { current: read && { id: read.service.id, spec: read.stored.spec }, spec },
+      warnings,
+    ),
+  );
+  return [...warnings, ...orders];
 };
