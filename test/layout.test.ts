@@ -10,7 +10,7 @@ const featureGroups = {
   admin: ['backup', 'key-rotation', 'startup'],
   inspect: ['usage', 'logs', 'shell'],
   deploy: ['stacks', 'versions', 'git', 'undo'],
-  storage: ['volumes', 'move', 'automatic-pins'],
+  storage: ['volumes', 'move', 'automatic-pins', 'pin-holds'],
   machines: [
     'adoption',
     'decommission',
@@ -83,6 +83,7 @@ const inRealTime = [
   'agent/engine/node-cache.ts',
   'agent/engine/service-cache.ts',
   'agent/engine/retry-on-conflict.ts',
+  'agent/pins/node-checker.ts',
   'agent/main.ts',
   'agent/commands/probe-listen.ts',
   'agent/commands/probe-send.ts',

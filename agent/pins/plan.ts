@@ -2,6 +2,7 @@
 //
 // Swarm does not wait for the old task of a node that was Down, and waits only a minute for that of an update
 // (swarmkit manager/orchestrator/restart). While a pin is held, no node matches it, so the replacement stays pending.
+import { slowStopGraceSeconds } from '../../shared/service-pins.ts';
 
 /** A task on the node. The states are Docker's. */
 export type PinTask = {
@@ -35,8 +36,6 @@ export type PinDecision = 'hold' | 'release' | 'watch' | 'none';
 
 /** Docker stops a task on an overlay network two seconds late, and a loaded node receives the order later. */
 const stopMarginMs = 10_000;
-/** With those two seconds, a stop with this grace period can outlast Swarm's wait. */
-const slowGraceMs = 58_000;
 const slowStopHoldMs = 55_000;
 
 const stoppedStates = new Set(['shutdown', 'complete', 'failed']);
@@ -72,7 +71,7 @@ const planHold = (facts: PinFacts): PinDecision => {
   const canHold = tasks.some(isOldWriter) && !tasks.some(isStartedReplacement);
   // An ordinary update looks like a return from Down, but Swarm waits for its old task.
   if (canHold && (downEvidence === 'event' || (downEvidence === 'gap' && !isUpdating))) return 'hold';
-  const mayStopSlowly = tasks.some((task) => isLive(task) && task.graceMs >= slowGraceMs);
+  const mayStopSlowly = tasks.some((task) => isLive(task) && task.graceMs >= slowStopGraceSeconds * 1_000);
   if (!isUpdating || !mayStopSlowly || facts.allowsConcurrentWriters) return 'none';
   return canHold && stoppingForMs >= slowStopHoldMs ? 'hold' : 'watch';
 };
