@@ -343,6 +343,8 @@ export const commands = {
     removeLabels: stringListSchema,
     /** Writes the node even if nothing changes, which shows that the managers can commit a write. */
     rewrite: z.nullish(booleanSchema),
+    /** Changes nothing unless the node has this version. Agents up to 0.6.0 ignore it. */
+    ifVersion: z.nullish(z.number()),
   }),
   /**
    * `change` is a patch of the ServiceSpec: a list replaces the whole list, null removes a field, and omitted

@@ -66,7 +66,11 @@ async function readNodeById(engine: Engine, id: string): Promise<EngineNode> {
   return node;
 }
 
-function buildDesiredSpec({ Spec: spec }: EngineNode, body: CommandBodyOf<'UpdateNode'>): object | undefined {
+function buildDesiredSpec(
+  { Spec: spec, Version }: EngineNode,
+  body: CommandBodyOf<'UpdateNode'>,
+): object | undefined {
+  if (body.ifVersion != null && body.ifVersion !== Version.Index) return undefined;
   const labels = new Map(Object.entries(spec.Labels));
   for (const key of body.removeLabels) labels.delete(key);
   for (const { key, value } of body.setLabels) labels.set(key, value);

@@ -40,10 +40,11 @@ export const addServiceInspect = (runtime: CliRuntime, service: Command): void =
           found,
           options,
           ({ docker }) => withDockerDefaults(Object(docker)),
-          ({ docker, classification }) =>
+          ({ docker, classification, pin }) =>
             formatPrettyService(
               replaceIdsWithNames(withDockerDefaults(Object(docker)), networks),
               classification && formatServiceKind(classification),
+              pin?.hosts.map(({ name, isHeld }) => (isHeld ? `${name} (held)` : name)).join(', '),
             ),
           // Docker's fields, plus the fields that Skep printed before it added those.
           ({ docker, stale: _, ...skepFields }) => ({ ...withDockerDefaults(Object(docker)), ...skepFields }),

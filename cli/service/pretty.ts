@@ -75,7 +75,11 @@ const formatFiles = (
   );
 
 /** @param service the object from Docker's API, with network ids replaced by names */
-export const formatPrettyService = (service: InspectedService, kind: string | undefined): string => {
+export const formatPrettyService = (
+  service: InspectedService,
+  kind: string | undefined,
+  pinnedHosts?: string,
+): string => {
   const task = service.Spec?.TaskTemplate;
   const container = task?.ContainerSpec;
   const joinWords = (words: string[]): string => words.join(' ');
@@ -94,6 +98,7 @@ export const formatPrettyService = (service: InspectedService, kind: string | un
       row(' Message', status?.Message),
     ]),
     'Placement:',
+    row(' Pinned to', pinnedHosts),
     row(' Constraints', task?.Placement?.Constraints),
     row(
       ' Preferences',

@@ -22,6 +22,8 @@ export const recordedActions: Readonly<Record<string, string>> = {
   orderPinHolds: 'The protection of a cluster ordered the managers’ agents to hold the pins of Down nodes.',
   holdPins: 'A manager’s agent held the pins of a node, because an old task might still have been running.',
   releasePins: 'A manager’s agent released the pins of a node.',
+  releaseHeldPin: 'The protection of a cluster released a held pin, because its host ran no old container.',
+  restartAfterPinHold: 'The protection of a cluster restarted a service that a held pin had left stopped.',
   attachAgent: 'An agent was refused.',
   quarantineHost: 'A host’s agent was rejected as a possible clone.',
   engineChanged: 'A host’s engine got a new id and stayed the same swarm node, as in an upgrade.',

@@ -10,9 +10,11 @@ export type ActionName =
   | 'addAutomaticPin'
   | 'finishMove'
   | 'orderPinHolds'
+  | 'releaseHeldPin'
   | 'removeAutomaticPin'
   | 'removeEphemeralHost'
   | 'removeTemporaryChanges'
+  | 'restartAfterPinHold'
   | 'restorePinLabel';
 
 /** A mutation with its input, as a caller would send it. */

@@ -88,6 +88,8 @@ import { finishMoveAction } from '../features/storage/move/finish.ts';
 import { moveServiceAction } from '../features/storage/move/move.ts';
 import { createMovePlanner } from '../features/storage/move/planner.ts';
 import { orderPinHoldsAction } from '../features/storage/pin-holds/order-action.ts';
+import { releaseHeldPinAction } from '../features/storage/pin-holds/release.ts';
+import { restartAfterPinHoldAction } from '../features/storage/pin-holds/restart.ts';
 import { removeStaleVolumeAction } from '../features/storage/volumes/remove-stale.ts';
 import { forgetHostAction, releaseHostAction, renameHostAction, revokeHostAction } from '../hosts/actions.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
@@ -309,6 +311,8 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     unpinServiceAction(deps),
     ...createAutomaticPinActions(deps),
     orderPinHoldsAction(deps),
+    releaseHeldPinAction(deps),
+    restartAfterPinHoldAction(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
     withAutomaticPins(deps, withSyncChecks(deps, deployStackAction(deps)), listPinsInStackFile),

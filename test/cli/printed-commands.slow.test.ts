@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Receiver, startReceiver } from '../server/features/monitoring/webhooks/receiver.ts';
+import { allowWithoutHolds } from '../support/allow-without-holds.ts';
 import { at } from '../support/at.ts';
 import { readOperation, startOperation, waitForOperation } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
@@ -57,7 +58,8 @@ beforeAll(async () => {
     engines: { kind: 'simulated', version: '29.0', speed: 10 },
     hosts: 4,
     env: { SKEP_NOTIFY_DELAY_SECONDS: '1' },
-    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services' }),
+    // A held pin needs no precaution.
+    agentEnv: () => allowWithoutHolds('services'),
   });
   perform = createPerform(system.server.url, system.server.adminKey);
   skep = createAdminCli(system);

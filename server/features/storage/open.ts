@@ -8,6 +8,7 @@ import { startAutomaticPins } from './automatic-pins/watch.ts';
 import { startMoveFinisher } from './move/finish.ts';
 import { openMoveStore } from './move/store.ts';
 import { startPinHoldOrders } from './pin-holds/order-watch.ts';
+import { startPinHoldFollowUps } from './pin-holds/watch.ts';
 
 export const openStorage = async (deps: FeatureDeps) => {
   const moves = await openMoveStore(deps.db, deps.wasRestored);
@@ -16,7 +17,12 @@ export const openStorage = async (deps: FeatureDeps) => {
     services: { moves, automaticPins },
     start: (operations: Operations): Stop => {
       const allDeps = { ...deps, moves, automaticPins, find: deps.findNodes, operations: () => operations };
-      const stops = [startMoveFinisher(allDeps), startAutomaticPins(allDeps), startPinHoldOrders(allDeps)];
+      const stops = [
+        startMoveFinisher(allDeps),
+        startAutomaticPins(allDeps),
+        startPinHoldOrders(allDeps),
+        startPinHoldFollowUps(allDeps),
+      ];
       return () => Promise.all(stops.map((stop) => stop()));
     },
   };

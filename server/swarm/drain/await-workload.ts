@@ -112,6 +112,7 @@ export const createWorkloadCheck = (
           slots.flat(),
           (task) => getAgeMs(task) > defaultStableMs,
           () => deps.services.describeFullSubnet(clusterId, id),
+          { hold: deps.services.findHoldWait(clusterId, read.service), read },
         ).join(', ')
       : '';
     const isHopeless = slots.some(

@@ -22,6 +22,8 @@ export type NodeChange = {
   availability?: 'active' | 'pause' | 'drain';
   setLabels?: readonly { key: string; value: string }[];
   removeLabels?: readonly string[];
+  /** Nothing is written if the node has changed since it had this version. */
+  ifVersion?: number;
   /** Distinguishes this write from an equal one of the same operation, which would not be sent again. */
   stepKey?: string;
   details?: ExpectationDetails | undefined;
@@ -82,6 +84,7 @@ const toUpdateCommand = (
       availability: change.availability ?? null,
       setLabels: change.setLabels ?? [],
       removeLabels: change.removeLabels ?? [],
+      ...(change.ifVersion !== undefined && { ifVersion: change.ifVersion }),
     },
     expectations: toExpectations(clusterId, nodeId, { ...change, details }),
   };

@@ -14,6 +14,7 @@ import { type ManagerDeps, queryManager } from '../clusters/managers/query-manag
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ExplainKills } from '../tasks/out-of-memory.ts';
 import { parseTasks, type Task } from '../tasks/tasks.ts';
+import { findHoldWait, type HoldWait } from './data/pins/hold-wait.ts';
 import { explainFullSubnet, getAddressUsage } from './full-subnet.ts';
 import { withObservedTimes } from './kinds/run-times.ts';
 import type { StoredSpec } from './privileged.ts';
@@ -153,6 +154,9 @@ export const createReadServices = ({
         null
       );
     },
+    /** Says what the service waits for because its pin is held, from the in-memory state. */
+    findHoldWait: (clusterId: string, service: Service): HoldWait | null =>
+      findHoldWait(deps.clusters.find(clusterId)?.nodes ?? new Map(), service),
     /**
      * Whether the in-memory state is current: everything was read, no read has failed since, and a manager is
      * available.

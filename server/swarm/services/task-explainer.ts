@@ -19,15 +19,23 @@ import { toNodeReference } from '../nodes/node-reference.ts';
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { findRenamedNode } from '../nodes/renamed-node.ts';
 import { hasHeldPin } from '../tasks/constraints.ts';
-import { computeCapacities, isEligibleNode, type NodeCapacity } from '../tasks/placement.ts';
+import { computeCapacities, isEligibleNode, type NodeCapacity, type Refusal } from '../tasks/placement.ts';
+import { predicate } from '../tasks/predicate.ts';
 import { type Cause, getTaskCause } from '../tasks/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../tasks/task-requirements.ts';
 import { isDelayed, isEnding, type Task } from '../tasks/tasks.ts';
+import { wasRejectedByHold } from './data/pins/hold-rejections.ts';
+import {
+  explainHoldOnAbsentNode,
+  explainHoldOnReadyNode,
+  explainHoldRejection,
+  listHeldNodes,
+} from './data/pins/hold-wait.ts';
 import { getFolderUse } from './folder-use.ts';
 import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import { explainExitedServer } from './kinds/exited-server.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
-import type { SwarmState } from './state.ts';
+import type { CachedService, SwarmState } from './state.ts';
 import { explainStrandedTask, mayBeStranded } from './stranded-tasks.ts';
 
 /** `nodes` is the number of nodes that were evaluated, or 0 if the task is not waiting for a node. */
@@ -82,6 +90,12 @@ export const toPlacedTask = (task: Task): ImpactTask => {
   placedTasks.set(task, placedTask);
   return placedTask;
 };
+
+const holdPredicate = predicate('is', 'still stopping the old task');
+const holdRefusal: Refusal = { ...holdPredicate, rule: 'CONSTRAINT', detail: holdPredicate.text };
+
+const omitExcluded = (nodes: readonly ObservedNode[], { excluded }: Placement): ObservedNode[] =>
+  nodes.filter((node) => !excluded.some(({ id }) => id === node.id));
 
 type ClusterCache = {
   nodes: ReadonlyMap<string, ObservedNode>;
@@ -225,6 +239,9 @@ export const createTaskExplainer = ({
     };
   };
 
+  const findHeldNodes = (clusterId: string, service: CachedService | null | undefined): ObservedNode[] =>
+    service ? listHeldNodes(clusters.find(clusterId)?.nodes ?? new Map(), service) : [];
+
   const explainPendingTask = async (
     clusterId: string,
     task: Task,
@@ -234,6 +251,12 @@ export const createTaskExplainer = ({
     const requirements = getTaskRequirements(task.spec, service?.ports ?? []);
     const found = getTaskPlacement(clusterId, requirements, task, stacks);
     const { excluded, nodes } = found;
+    const held = findHeldNodes(clusterId, service);
+    const fitting = omitExcluded(held, found);
+    if (service && fitting[0] && excluded.length + fitting.length === nodes) {
+      const stopping = fitting.map(({ id, hostname }) => ({ id, hostname, refusals: [holdRefusal] }));
+      return { ...explainHoldOnReadyNode(service, fitting[0]), excluded: [...excluded, ...stopping], nodes };
+    }
     if (service && excluded.length < nodes && mayBeStranded(service, task)) {
       const cause = explainStrandedTask(clusterId, { service, tasks: state.tasks(clusterId, service.id) });
       return { ...cause, excluded, nodes, isStranded: true };
@@ -248,6 +271,8 @@ export const createTaskExplainer = ({
         ? suggestStopFirst(found, { cluster: clusterId, service: service.name })
         : null;
     const reason = stopFirst ? { ...(await reasonPromise), next: stopFirst } : await reasonPromise;
+    const absent = excluded.length === nodes && held.find(({ status }) => status.state !== 'READY');
+    if (absent) return { ...explainHoldOnAbsentNode(reason, absent), excluded, nodes };
     // For a rule that is not evaluated here, such as cluster volumes, the engine's error is the only
     // explanation.
     const isUnexplained = excluded.length < nodes && task.error !== null;
@@ -295,6 +320,8 @@ export const createTaskExplainer = ({
       const read = service && { service, tasks: state.tasks(clusterId, service.id) };
       if (read && task.state === 'READY' && isDelayed(task) && getServiceKind(read).kind === 'periodic')
         return null;
+      if (read && wasRejectedByHold(read, task))
+        return { ...explainHoldRejection(read.service), excluded: [], nodes: 0 };
       const exited = read && explainExitedServer(clusterId, read, task);
       if (exited) return { ...exited, excluded: [], nodes: 0 };
       const cluster = clusters.find(clusterId);

@@ -16,6 +16,7 @@ export type ServiceOnNode = {
   tasks: TaskStatus[];
   hasData: boolean;
   isPinned: boolean;
+  isPinHeld?: boolean;
   /** The services of a stack share a colour, from 1 to `colorCount`. */
   color: number;
 };
@@ -86,8 +87,9 @@ export const groupTasksByNode = (
     }
     for (const { nodeId, hostname, isShared } of service.data)
       if (!isShared) getOrAddEntry(nodeId, hostname).hasData = true;
-    for (const { nodeId, name } of service.pin?.isInEffect ? service.pin.hosts : [])
-      if (nodeId !== null) getOrAddEntry(nodeId, name).isPinned = true;
+    for (const { nodeId, name, isHeld } of service.pin?.isInEffect ? service.pin.hosts : [])
+      if (nodeId !== null)
+        Object.assign(getOrAddEntry(nodeId, name), { isPinned: true }, isHeld && { isPinHeld: true });
   }
   return {
     byNode: new Map([...workloads].flatMap(([id, workload]) => (id === null ? [] : [[id, workload]]))),

@@ -28,12 +28,19 @@ const getMark = ({ tasks }: ServiceOnNode): StateName | null =>
 export const isDashed = (entry: ServiceOnNode): boolean => (getMark(entry) ?? 'off') === 'off';
 
 /** Returns text such as `shop_db: 1 running, local data, pinned`. */
-const describeChip = ({ service, tasks, hasData, isPinned }: ServiceOnNode, isStale: boolean): string => {
+const describeChip = (
+  { service, tasks, hasData, isPinned, isPinHeld }: ServiceOnNode,
+  isStale: boolean,
+): string => {
   const counts = statusMarks.flatMap(([status]) => {
     const count = tasks.filter((other) => other === status).length;
     return count > 0 ? `${count} ${status}` : [];
   });
-  const facts = [counts.join(', ') || 'no task', hasData && 'local data', isPinned && 'pinned'];
+  const facts = [
+    counts.join(', ') || 'no task',
+    hasData && 'local data',
+    isPinned && (isPinHeld ? 'pin held' : 'pinned'),
+  ];
   return `${service.name}: ${facts.filter(Boolean).join(', ')}${isStale ? ' (last known)' : ''}`;
 };
 

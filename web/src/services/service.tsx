@@ -16,7 +16,7 @@ import { describeRunningTasks, describeRuns, formatJobProgress, getShortImage } 
 import { ServiceSummaryTab } from '../summary/service-summary.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { formatList } from '../ui/format.ts';
+import { formatItemNames, formatList } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
@@ -54,7 +54,12 @@ const describePin = (service: ServiceSummary): string => {
   const hosts = formatPinnedHosts(service);
   if (hosts === null) return '';
   if (!service.pin?.isInEffect) return ` Its pin to ${hosts} is not in effect.`;
-  return service.pin.isAutomatic ? ` Pinned to ${hosts} automatically.` : ` Pinned to ${hosts}.`;
+  const held = service.pin.hosts.filter(({ isHeld }) => isHeld);
+  const holdText =
+    held.length > 0
+      ? ` The pin is held on ${formatItemNames(held, 'host')} until the old task there has stopped.`
+      : '';
+  return ` Pinned to ${hosts}${service.pin.isAutomatic ? ' automatically' : ''}.${holdText}`;
 };
 
 const ServiceDetails = ({ service }: { service: ServiceSummary }) => {

@@ -59,6 +59,7 @@ import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectNodeProblems } from './detect-nodes.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
+import { detectPinHoldProblems, explainStopByHold } from './detect-pin-holds.ts';
 import { detectPinProblems, linkToPinProblems } from './detect-pins.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
 import { detectRejections, linkToNodeFault } from './detect-rejections.ts';
@@ -247,6 +248,7 @@ export const createFindingCollector = (
         ...(await detectDrainedNodes(cluster, operations)),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), operations),
         ...detectPinProblems(sources, cluster, operations, now),
+        ...detectPinHoldProblems(sources, cluster),
         ...risks.detect(cluster),
         ...detectNodeCertificates(cluster, now),
         ...detectEngineFaults(cluster, state),
@@ -257,7 +259,11 @@ export const createFindingCollector = (
         (id) => state.tasks(cluster.id, id),
         context,
       );
-      findings.push(...serviceFindings.map((finding) => linkToNodeFault(sources, cluster, finding)));
+      findings.push(
+        ...serviceFindings.map((finding) =>
+          linkToNodeFault(sources, cluster, explainStopByHold(sources, cluster, finding)),
+        ),
+      );
     }
     const allHosts = hosts.list();
     await mapInSlices(allHosts, (host) => {
@@ -344,6 +350,8 @@ export const createFindingCollector = (
         state.networks(cluster.id) === null ||
         state.readAt(cluster.id).tasks === null
       );
+    if (kind === 'PINS_NOT_HELD')
+      return cluster.readError !== null || state.readAt(cluster.id).services === null;
     if (kind === 'DATA_UNPROTECTED' && cluster.readError) return !protectsData(cluster);
     const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
     if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;

@@ -11,7 +11,7 @@ import type { DetectedProblem } from './problem.ts';
 
 const listNames = (hosts: readonly Host[]): string[] => hosts.map(({ name }) => name).sort();
 
-const suggestUpdate = (hosts: readonly Host[]): NextStep => {
+export const suggestAgentUpdate = (hosts: readonly Host[]): NextStep => {
   const updatable = listNames(hosts.filter((host) => host.status === 'CONNECTED' && allowsUpdate(host)));
   return updatable.length > 0
     ? mutationStep(`Update ${formatNames(updatable)}`, skep.updateAgents(updatable))
@@ -44,7 +44,7 @@ export const detectOutdatedAgents = (
         members.length === 1 ? `the agent of ${names} is outdated` : `the agents of ${names} are outdated`,
       since: null,
       cause: `the server has version ${serverVersion}, and older agents lack its features and security fixes`,
-      next: suggestUpdate(members),
+      next: suggestAgentUpdate(members),
       graceMs: 0,
     };
   });

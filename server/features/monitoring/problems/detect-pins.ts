@@ -330,13 +330,15 @@ export const detectPinProblems = (
 export const linkToPinProblems = (findings: readonly DetectedProblem[]): DetectedProblem[] => {
   const causes = new Map(
     findings
-      .filter(({ kind }) => kind === 'PIN_HOST_GONE' || kind === 'PIN_BLOCKS_TASK')
-      .map((finding) => [finding.subject.id, getProblemId(finding)]),
+      .filter(({ kind }) => ['PIN_HOST_GONE', 'PIN_BLOCKS_TASK', 'PIN_HOLD_STUCK'].includes(kind))
+      .map((finding) => [finding.subject.id, finding]),
   );
   return findings.map((finding) => {
-    const causedBy = ['TASKS_MISSING', 'UPDATE_STUCK'].includes(finding.kind)
+    const cause = ['TASKS_MISSING', 'UPDATE_STUCK'].includes(finding.kind)
       ? causes.get(finding.subject.id)
       : undefined;
-    return causedBy ? { ...finding, causedBy } : finding;
+    // A service that waits for a node which is down or not active stays under that node's problem.
+    const waitsForNode = cause?.kind === 'PIN_HOLD_STUCK' && finding.unavailableNodeIds !== undefined;
+    return cause && !waitsForNode ? { ...finding, causedBy: getProblemId(cause) } : finding;
   });
 };

@@ -1,6 +1,8 @@
 // Detects updates of a service that are paused or make no progress.
-import { mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
+import { mutationStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
+import { wasRejectedByHold } from '../../../swarm/services/data/pins/hold-rejections.ts';
 import { listSlotRuns } from '../../../swarm/services/kinds/run-status.ts';
 import { getServiceKind } from '../../../swarm/services/kinds/service-kind.ts';
 import { getUpdateState, hasFailed, isPaused } from '../../../swarm/services/rollout/rollout-status.ts';
@@ -31,12 +33,10 @@ const detectPausedUpdate = async (
   const { name, updateStatus: status } = service;
   const { kind } = getServiceKind({ service, tasks });
   const isFromThisUpdate = ({ createdAt }: Task): boolean => Date.parse(createdAt) >= getStartedAtMs(service);
+  const hasReachedAllSlots = (): boolean =>
+    listSlotRuns(service, tasks, context.nodes).every((slot) => slot.tasks.some(isFromThisUpdate));
   // Swarm pauses nearly every update of a service with short runs. That matters only if slots were left out.
-  if (
-    kind !== 'server' &&
-    listSlotRuns(service, tasks, context.nodes).every((slot) => slot.tasks.some(isFromThisUpdate))
-  )
-    return null;
+  if (kind !== 'server' && hasReachedAllSlots()) return null;
   const failed = tasks.find((task) => status?.message?.includes(task.id)) ?? tasks.find(hasFailed);
   const cause = failed && (await context.explainTask.explain(context.clusterId, failed));
   const change = status?.state === 'paused' ? 'update' : 'rollback';
@@ -59,6 +59,14 @@ const detectPausedUpdate = async (
       since: new Date(failed.stateAt),
       graceMs: getFailureGraceMs(tasks.filter((task) => hasFailed(task) && isFromThisUpdate(task))),
     };
+  if (cause && wasRejectedByHold({ service, tasks }, failed))
+    return hasReachedAllSlots()
+      ? null
+      : {
+          ...finding,
+          cause: cause.text,
+          next: nextStep('Continue it on a manager', sh`docker service update ${name}`),
+        };
   if (cause && change === 'update' && kind === 'server' && findNodeError(failed.error?.trim() ?? ''))
     return {
       ...finding,

@@ -1,6 +1,7 @@
 // Diagnoses one slot of a service, or one node of a global service, from its tasks. A failed task is a problem
 // immediately; one that has not started yet gets a grace period.
 
+import { wasRejectedByHold } from '../../../swarm/services/data/pins/hold-rejections.ts';
 import { getRestartDelayMs } from '../../../swarm/services/kinds/service-kind.ts';
 import { hasExitedForGood, hasFailed, isPaused } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
@@ -50,7 +51,10 @@ const listRecentFailures = (service: Service, tasks: readonly Task[], now: Date)
   );
   return (stoppedIndex === -1 ? tasks : tasks.slice(0, stoppedIndex)).filter(
     (task) =>
-      hasFailed(task) && getStateAgeMs(task, now) < crashWindowMs && Date.parse(task.stateAt) >= updatedAtMs,
+      hasFailed(task) &&
+      !wasRejectedByHold({ service, tasks }, task) &&
+      getStateAgeMs(task, now) < crashWindowMs &&
+      Date.parse(task.stateAt) >= updatedAtMs,
   );
 };
 

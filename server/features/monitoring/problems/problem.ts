@@ -47,6 +47,9 @@ export const problemKinds = {
   PIN_LABEL_RESTORED: 'The node label of a pin was removed outside Skep, and Skep has put it back.',
   PIN_MISMATCH: 'The node labels of a pin disagree with its record.',
   PIN_HOST_GONE: 'A service is pinned to a host that is no longer in the cluster.',
+  PIN_HOLD_STUCK: 'A pin is still held, although its node has been Ready for longer than the grace period.',
+  PINS_NOT_HELD:
+    'No manager’s agent can hold the pins of a node that is Down, so two tasks could write to one volume.',
   TEMPORARY_CHANGE_LEFT: 'A service still has a constraint or replica that a drain or maintenance added.',
   SERVICE_MOVING: 'A service is stopped while Skep moves its data to another node.',
   MOVE_UNFINISHED: 'A move has ended, but a service is still stopped, a node paused, or a copy not removed.',

@@ -1,8 +1,9 @@
 // Warns of the pinned tasks on a node that is down. If that node returns without a restart of its engine, Docker starts
-// each replacement there while the old container is still shutting down. A paused node gets no replacement.
+// each replacement there while the old container is still shutting down. A paused node gets no replacement, and
+// neither does a held pin, which therefore needs no advice.
 
 import { formatNames } from '../../../../shared/format-names.ts';
-import { followsPin } from '../../../../shared/service-pins.ts';
+import { followsPin, isPinHeld } from '../../../../shared/service-pins.ts';
 import { formatNextStep, mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
@@ -15,7 +16,7 @@ import type { CauseAndSteps } from './detect-nodes.ts';
 export const addPauseForPinnedTasks = (
   state: SwarmState,
   { id: clusterId, nodes }: Cluster,
-  { id, hostname, availability }: NodeObservation,
+  { id, hostname, availability, labels }: NodeObservation,
   explanation: CauseAndSteps,
   isCutOff: boolean,
 ): CauseAndSteps => {
@@ -23,6 +24,7 @@ export const addPauseForPinnedTasks = (
   const pinned = (availability === 'ACTIVE' ? state.services(clusterId) : []).filter(
     (service) =>
       followsPin(service) &&
+      !isPinHeld(labels, service.name) &&
       state.tasks(clusterId, service.id).some((task) => task.nodeId === id && task.state === 'RUNNING'),
   );
   if (pinned.length === 0) return explanation;

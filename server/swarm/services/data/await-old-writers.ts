@@ -83,7 +83,8 @@ const readOldWriters = async (deps: OldWriterDeps, clusterId: string, nodeId: st
     containers?.some(({ serviceName }) => mountingNames.has(serviceName)) ?? cached.length > 0;
   if (!hasCandidates) return [];
   const tasks = (await workload.ofNode(clusterId, nodeId).catch(ignoreFailure)) ?? cached;
-  return listOldWriters(state, clusterId, tasks, containers);
+  const labels = deps.clusters.find(clusterId)?.nodes.get(nodeId)?.labels ?? {};
+  return listOldWriters(state, clusterId, labels, tasks, containers);
 };
 
 const awaitOldWriters = async (
@@ -135,7 +136,12 @@ const warnOfOldWriters = (
   nodes
     .filter(({ status }) => status.state === 'DOWN')
     .flatMap((node) => {
-      const writers = listOldWriters(state, clusterId, listTasksWithMounts(state, clusterId, node.id));
+      const writers = listOldWriters(
+        state,
+        clusterId,
+        node.labels,
+        listTasksWithMounts(state, clusterId, node.id),
+      );
       if (writers.length === 0) return [];
       return withMessage({
         code: 'TWO_WRITERS',

@@ -1,9 +1,11 @@
 // Finds the old tasks whose replacement would write to their data if their node took tasks now. Swarm does not wait for
 // the old task of a node that was Down (swarmkit manager/orchestrator/restart).
 
+import { followsPin, isPinHeld } from '../../../../shared/service-pins.ts';
 import { listActivatedNodeIds, type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { toNodeReference } from '../../nodes/node-reference.ts';
 import type { OldTask } from '../../tasks/old-tasks.ts';
 import { hasNotEnded, isEnding, type Task } from '../../tasks/tasks.ts';
@@ -13,10 +15,17 @@ import { findServiceOfTask } from './old-task-reader.ts';
 
 const isCurrent = (task: Task): boolean => hasNotEnded(task) && !isEnding(task);
 
-/** A service whose replicas all have a node starts no further task. */
-const hasWaitingWriter = (state: SwarmState, clusterId: string, old: OldTask): boolean => {
+type NodeLabels = NodeObservation['labels'];
+
+/** A service whose replicas all have a node starts no further task, and a held pin keeps it off the node. */
+const hasWaitingWriter = (
+  state: SwarmState,
+  clusterId: string,
+  labels: NodeLabels,
+  old: OldTask,
+): boolean => {
   const service = findServiceOfTask(state, clusterId, old);
-  if (!service) return false;
+  if (!service || (followsPin(service) && isPinHeld(labels, service.name))) return false;
   const tasks = state.tasks(clusterId, service.id);
   const placed = tasks.filter((task) => task.id !== old.taskId && task.nodeId !== null && isCurrent(task));
   return (
@@ -33,13 +42,15 @@ export const listTasksWithMounts = (state: SwarmState, clusterId: string, nodeId
     .filter((task) => task.nodeId === nodeId);
 
 /**
- * @param tasks the tasks of one node.
+ * @param labels those of one node.
+ * @param tasks the tasks of that node.
  * @param containers the task containers that run on its host. If they are unknown, the managers' view decides, which
  * misses the containers of orphaned, rejected and deleted tasks.
  */
 export const listOldWriters = (
   state: SwarmState,
   clusterId: string,
+  labels: NodeLabels,
   tasks: readonly Task[],
   containers: readonly OldTask[] | null = null,
 ): OldTask[] => {
@@ -50,7 +61,9 @@ export const listOldWriters = (
       const service = state.service(clusterId, serviceId ?? '');
       return service ? { taskId: id, serviceId: service.id, serviceName: service.name } : [];
     });
-  return running.filter((task) => !currentIds.has(task.taskId) && hasWaitingWriter(state, clusterId, task));
+  return running.filter(
+    (task) => !currentIds.has(task.taskId) && hasWaitingWriter(state, clusterId, labels, task),
+  );
 };
 
 /**
@@ -66,14 +79,16 @@ export const postponeActivation = (
 ): NextStep => {
   const node = listActivatedNodeIds(step)
     .flatMap((id) => cluster.nodes.get(id) ?? [])
-    .find(({ id, availability, status }) => {
+    .find(({ id, availability, status, labels }) => {
       if (availability === 'ACTIVE' || status.state === 'DOWN') return false;
       const tasks = listTasksWithMounts(state, cluster.id, id);
       // The report of containers is older than the managers' news that a task has stopped.
       const containers = listContainers(id).filter(
         ({ taskId }) => !tasks.some((task) => task.id === taskId && task.state === 'SHUTDOWN'),
       );
-      return [null, containers].some((known) => listOldWriters(state, cluster.id, tasks, known).length > 0);
+      return [null, containers].some(
+        (known) => listOldWriters(state, cluster.id, labels, tasks, known).length > 0,
+      );
     });
   if (!node) return step;
   return viewStep(

@@ -70,7 +70,7 @@ const createProgressReporter = (
   let unschedulableSince: Date | null = null;
   /** The highest number of tasks so far, and when it was reached. */
   let peak = { done: 0, at: clock.now() };
-  return ({ read, tasks, isOverdue, describeFullSubnet }, updateState) => {
+  return ({ read, tasks, isOverdue, describeFullSubnet, hold }, updateState) => {
     const { service } = read;
     const { done, desired, isReached } = getRolloutStatus(read);
     progress(done, desired);
@@ -80,7 +80,8 @@ const createProgressReporter = (
     const runReason = isRunOpen ? `waits for the run of ${service.name} to end` : undefined;
     const waitReason = isReached
       ? runReason
-      : summarizeTaskErrors(service, tasks, isOverdue, describeFullSubnet).join('; ') || undefined;
+      : summarizeTaskErrors(service, tasks, isOverdue, describeFullSubnet, { hold, read }).join('; ') ||
+        undefined;
     const verb = isJob(service) ? 'have completed' : 'run';
     updateStep(
       `${done} of ${desired} tasks ${verb}${updateState ? `, ${updateState}` : ''}${waitReason ? `: ${waitReason}` : ''}`,
@@ -120,7 +121,7 @@ const createUpdateResumer = (run: Run, { resend, wasPaused = false }: ConvergeOp
     if (timeStopped(isStopped) < delayMs + orchestratorGraceMs) return;
     attempts += 1;
     await resend?.(attempts, read);
-    if (isPausedByMistake) run.warn(createResumedWarning(service));
+    if (isPausedByMistake) run.warn(createResumedWarning(read));
     timeStopped(false);
   };
   return { canResume, resumeIfStopped };
@@ -165,7 +166,7 @@ export const converge = async (
     detectReplacement ??= createReplacementDetector(firstRead, options);
     const replacement = detectReplacement(read) ?? findStoppedFailure(firstRead, read, options);
     if (replacement) throw replacement;
-    last = evaluate(read, canResume(read));
+    last = evaluate(read, canResume(read), services.findHoldWait(clusterId, read.service));
     reportProgress(last, unchanged ? null : getUpdateState(read.service));
     if (last.failure) throw last.failure;
     if (last.state === 'CONVERGED') return read;

@@ -5,6 +5,7 @@ import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
 import { type FindingDetails, serviceSubject } from '../../../platform/finding.ts';
 import type { Task } from '../../tasks/tasks.ts';
+import type { HoldWait } from '../data/pins/hold-wait.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import {
@@ -27,10 +28,12 @@ export type RolloutEvidence = {
   tasks: readonly Task[];
   isOverdue(task: Task): boolean;
   describeFullSubnet: DescribeFullSubnet;
+  /** Set while the pin of the service is held. */
+  hold?: HoldWait | null;
 };
 
-const listReasons = ({ read, tasks, isOverdue, describeFullSubnet }: RolloutEvidence): string[] => {
-  const reasons = summarizeTaskErrors(read.service, tasks, isOverdue, describeFullSubnet);
+const listReasons = ({ read, tasks, isOverdue, describeFullSubnet, hold }: RolloutEvidence): string[] => {
+  const reasons = summarizeTaskErrors(read.service, tasks, isOverdue, describeFullSubnet, { hold, read });
   // Without the earlier tasks, the exit of a server that is not restarted looks like a finished run.
   const { kind, isCertain } = getServiceKind(read);
   return kind === 'server' && !isCertain && tasks.some((task) => hasExitedForGood(read.service, task))

@@ -8,6 +8,8 @@ import {
   wasRejectedForAddress,
 } from '../../tasks/task-cause.ts';
 import { hasCompleted, type Task } from '../../tasks/tasks.ts';
+import { wasRejectedByHold } from '../data/pins/hold-rejections.ts';
+import { type HoldWait, holdRejectionText } from '../data/pins/hold-wait.ts';
 import { mayBeStranded } from '../stranded-tasks.ts';
 import type { Service } from '../swarm-service.ts';
 import { groupTasksBySlot, hasFailed, isFinishedRun } from './rollout-status.ts';
@@ -17,6 +19,9 @@ export const earlyExitReason = 'its program ended with exit code 0, although it 
 
 /** Names the service's network that has no free address, or returns null if none is known. */
 export type DescribeFullSubnet = () => string | null;
+
+/** `read` has all tasks of the service, also the old one for which a pin was held. */
+type HoldEvidence = { hold?: HoldWait | null; read: { service: Service; tasks: readonly Task[] } };
 
 /** Whether the program exited with code 0 although it is meant to keep running. */
 const hasExitedEarly = (service: Service, tasks: readonly Task[], task: Task): boolean =>
@@ -66,6 +71,7 @@ export const summarizeTaskErrors = (
   tasks: readonly Task[],
   isOverdue: (task: Task) => boolean,
   describeFullSubnet: DescribeFullSubnet = () => null,
+  { hold, read }: HoldEvidence = { read: { service, tasks } },
 ): string[] => {
   // The lookup counts the addresses of the whole cluster, so all tasks share one.
   let fullSubnet: string | null | undefined;
@@ -79,7 +85,14 @@ export const summarizeTaskErrors = (
     if (!newest || (newest.state === 'COMPLETE' && !newest.error && !hasExitedEarly(service, tasks, newest)))
       continue;
     const reason =
-      slotTasks.map((task) => describeTaskError(service, tasks, task, describeOnce)).find((text) => text) ??
+      (hold && (newest.state === 'PENDING' || newest.state === 'REJECTED') ? hold.text : null) ??
+      slotTasks
+        .map((task) =>
+          wasRejectedByHold(read, task)
+            ? holdRejectionText
+            : describeTaskError(service, tasks, task, describeOnce),
+        )
+        .find((text) => text) ??
       (isOverdue(newest) ? describeWait(service, newest, describeOnce) : null);
     if (reason) counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }

@@ -8,6 +8,7 @@ import type { Run } from '../../../operations/action.ts';
 import type { Failure } from '../../../platform/failure.ts';
 import { allocationGraceMs } from '../../tasks/allocation-wait.ts';
 import { hasNotEnded, type Task } from '../../tasks/tasks.ts';
+import type { HoldWait } from '../data/pins/hold-wait.ts';
 import { getDeclaredKind, getRestartDelayMs } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import type { Service } from '../swarm-service.ts';
@@ -118,7 +119,7 @@ export const createRolloutEvaluator = (
   run: Run,
   options: VerdictOptions,
   describeFullSubnet: DescribeFullSubnet,
-): ((read: ServiceRead, canResume: boolean) => Verdict) => {
+): ((read: ServiceRead, canResume: boolean, hold?: HoldWait | null) => Verdict) => {
   const { deadline, previousTaskIds, rollingBack = false, unchanged = false, lateCrashes = [] } = options;
   const ages = createTaskAges(run.clock, ({ id }) => unchanged || run.resumed || previousTaskIds.has(id));
   const isOverdue = ({ id }: Task): boolean => ages.getAgeMs(id) >= allocationGraceMs;
@@ -227,7 +228,7 @@ export const createRolloutEvaluator = (
       : 'CONVERGED';
   };
 
-  return (read, canResume) => {
+  return (read, canResume, hold = null) => {
     ages.record(read);
     if (!unchanged && !rollingBack && getUpdateState(read.service) === 'rollback_started')
       rollbackReason = read.service.updateStatus?.message ?? null;
@@ -241,6 +242,7 @@ export const createRolloutEvaluator = (
       tasks: getRecentTasks(read),
       isOverdue,
       describeFullSubnet,
+      hold,
     };
     return { ...evidence, failure: findFailure(evidence, canResume), state: getState(evidence) };
   };

@@ -1,5 +1,5 @@
 // Adds `Service.pin`, and the mutations that pin and unpin a service.
-import { followsPin } from '../../../../shared/service-pins.ts';
+import { followsPin, isPinHeld } from '../../../../shared/service-pins.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { dependsOn, projectionFields } from '../../../graphql/projection.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
@@ -8,17 +8,21 @@ import { pinServiceMutation } from '../data/pins/pin.ts';
 import { unpinServiceMutation } from '../data/pins/unpin.ts';
 import { ServiceRef } from './swarm-service.ts';
 
-type PinnedHost = { id: string; name: string; nodeId: string | null };
+type PinnedHost = { id: string; name: string; nodeId: string | null; isHeld: boolean };
 
 const PinnedHostRef = builder.objectRef<PinnedHost>('PinnedHost').implement({
   description: 'A host to which a service is pinned.',
-  ...projectionFields({ now: ['hostId', 'name', 'nodeId'] }),
+  ...projectionFields({ now: ['hostId', 'name', 'nodeId', 'isHeld'] }),
   fields: (t) => ({
     hostId: t.exposeID('id'),
     name: t.exposeString('name'),
     nodeId: t.exposeID('nodeId', {
       nullable: true,
       description: 'Null while the host is not in the cluster.',
+    }),
+    isHeld: t.exposeBoolean('isHeld', {
+      description:
+        'The pin is held, so no new task starts on this host. A hold lasts from when the node is Down until the old task there has stopped.',
     }),
   }),
 });
@@ -58,7 +62,11 @@ builder.objectField(ServiceRef, 'pin', (t) =>
       }));
       return {
         hosts: pinned
-          .map(({ node, ...host }) => ({ ...host, nodeId: node?.id ?? null }))
+          .map(({ node, ...host }) => ({
+            ...host,
+            nodeId: node?.id ?? null,
+            isHeld: isPinHeld(node?.labels ?? {}, service.name),
+          }))
           .sort((a, b) => (a.name < b.name ? -1 : 1)),
         isAutomatic: pin.isAutomatic ?? false,
         isInEffect:

@@ -1,5 +1,6 @@
-// A paused node returns from Down while the old task of its database still runs.
+// A paused node returns from Down while the old task of its database still runs, and no agent holds its pin.
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { allowWithoutHolds } from '../../../support/allow-without-holds.ts';
 import { type AutomaticPinFixture, startAutomaticPinFixture } from '../../../support/automatic-pins.ts';
 import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { database, withVolume } from '../../../support/pin-fixture.ts';
@@ -58,11 +59,14 @@ const activate = async (): Promise<void> => {
 };
 
 beforeAll(async () => {
-  swarm = await startAutomaticPinFixture({ engines: { kind: 'simulated', version: '28.5', speed: 10 } });
+  swarm = await startAutomaticPinFixture({
+    engines: { kind: 'simulated', version: '28.5', speed: 10 },
+    agentEnv: () => allowWithoutHolds('services'),
+  });
   await swarm.run('updateCluster', { protection: 'FULL' });
   await swarm.deploy('shop', database('1'), withVolume);
-  await swarm.waitUntilPinned('shop_db');
   [hostname] = await swarm.findWorkers('shop_db');
+  await swarm.run('pinService', { service: 'shop_db', hosts: [hostname] });
   home = swarm.system.members.find(({ host }) => host.hostname === hostname) ?? expect.fail(hostname);
 }, 240_000);
 afterAll(() => swarm?.system.stop());

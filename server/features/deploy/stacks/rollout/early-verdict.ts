@@ -101,7 +101,8 @@ export const createEarlyVerdicts = (
       const nowMs = clock.monotonicMs();
       const { hasCrashed, keepsCrashing } = detectCrashes(verdict);
       const isPending = hasUnschedulableTask(service, tasks);
-      const pendingMs = timePending(isPending);
+      // A hold ends by itself when the old task has stopped.
+      const pendingMs = timePending(isPending && !verdict.hold?.isNodeReady);
       if (hasCrashed || isPending) readyAtMs.delete(name);
       else readyAtMs.set(name, nowMs + (isNew ? dependencyGraceMs.created : dependencyGraceMs.updated));
       // A pending task that costs no running one may be waiting for a node that reboots, or that an autoscaler adds.

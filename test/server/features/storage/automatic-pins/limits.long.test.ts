@@ -190,21 +190,6 @@ describe('after other tools', () => {
   });
 });
 
-it('advises a pause before a cut-off node with a pinned task reconnects', async () => {
-  const { host } = findMember(first);
-  await swarm.system.whileHolding('taskShutdown', async () => {
-    await host.cut();
-    const { nextStep } = await swarm.waitForProblem(first, 'NODE_DOWN', /its engine runs/);
-    expect(nextStep.text).toMatch(/^First pause .* two tasks of .*left/);
-    expect(await swarm.problems.runStep(nextStep)).toMatchObject({ code: 0 });
-  });
-  await host.heal();
-  await until(async () => (await swarm.listProblems(first)).length === 0, 'the node is back', 60_000);
-  expect(await swarm.listRunning('left')).toEqual([]);
-  await swarm.run('setNodeAvailability', { nodes: [first], availability: 'ACTIVE' });
-  await swarm.waitUntilOn('left', first);
-});
-
 describe('a pin that cannot be added', () => {
   it('is a warning of the deployment, which stays', async () => {
     const engine = getSimulatedEngine(swarm.host);
