@@ -15,9 +15,9 @@ export type Trigger = NonNullable<PinFacts['downEvidence']> | 'update';
 export type NodeChecker = ReturnType<typeof createNodeChecker>;
 
 /** Swarm changes the tasks shortly after an event. Checks are counted, because a loaded engine delays them too. */
-const checkCounts: Record<Trigger, number> = { event: 10, gap: 3, update: 3 };
-const minPollMs = 200;
-const maxPollMs = 1_000;
+const checkCounts: Record<Trigger, number> = { event: 12, gap: 5, update: 10 };
+const minPollMs = 50;
+const maxPollMs = 500;
 /** This and the next delay use real time. */
 const maxOrchestratorWaitMs = 100;
 const orchestratorPollMs = 10;
@@ -134,8 +134,8 @@ export function createNodeChecker(
     if (!isWatching && Object.values(remainingChecks).every((count) => count === 0)) return;
     cancelPoll();
     cancelPoll = clock.after(pollMs, () => void runCheck());
-    // Most tasks stop within seconds.
-    pollMs = Math.min(maxPollMs, pollMs * 1.03);
+    // A container starts within a few hundred milliseconds of the event, but may take minutes to stop.
+    pollMs = Math.min(maxPollMs, pollMs * 1.2);
   };
 
   return {

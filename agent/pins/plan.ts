@@ -6,6 +6,7 @@ import { slowStopGraceSeconds } from '../../shared/service-pins.ts';
 
 /** A task on the node. The states are Docker's. */
 export type PinTask = {
+  slot: number;
   state: string;
   desiredState: string;
   /** Whether the node last reported a process for it. */
@@ -65,14 +66,28 @@ const planRelease = ({ tasks, hasRemovedWriter, graceMs, heldForMs }: PinFacts):
   return !hasRemovedWriter && heldForMs >= maxGraceMs + stopMarginMs ? 'release' : 'watch';
 };
 
+/**
+ * Swarm has told a task to start beside its predecessor, as after a change that ends a pending start-first update.
+ * Several replicas on one node share their data anyway.
+ */
+const isStartingEarly = (tasks: readonly PinTask[]): boolean => {
+  const live = tasks.filter(isLive);
+  return (
+    live.some(({ desiredState }) => desiredState === 'running') &&
+    live.every(({ slot }) => slot === live[0]?.slot)
+  );
+};
+
 const planHold = (facts: PinFacts): PinDecision => {
   const { tasks, isUpdating, downEvidence, stoppingForMs } = facts;
   // A hold makes Swarm reject every current task of the service on the node.
   const canHold = tasks.some(isOldWriter) && !tasks.some(isStartedReplacement);
   // An ordinary update looks like a return from Down, but Swarm waits for its old task.
   if (canHold && (downEvidence === 'event' || (downEvidence === 'gap' && !isUpdating))) return 'hold';
+  if (facts.allowsConcurrentWriters) return 'none';
+  if (canHold && isStartingEarly(tasks)) return 'hold';
   const mayStopSlowly = tasks.some((task) => isLive(task) && task.graceMs >= slowStopGraceSeconds * 1_000);
-  if (!isUpdating || !mayStopSlowly || facts.allowsConcurrentWriters) return 'none';
+  if (!isUpdating || !mayStopSlowly) return 'none';
   return canHold && stoppingForMs >= slowStopHoldMs ? 'hold' : 'watch';
 };
 

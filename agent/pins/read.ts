@@ -21,6 +21,7 @@ const statusSchema = z.object({ Status: z.object({ State: z.string() }) });
 
 const taskSchema = z.object({
   ServiceID: z.nullish(z.string()),
+  Slot: z.nullish(z.number()),
   DesiredState: z.string(),
   Status: z.object({
     State: z.string(),
@@ -48,10 +49,12 @@ export const readNodeTasks = async (
   nodeId: string,
 ): Promise<(PinTask & { serviceId: string })[]> =>
   (await engine.nodeTasks(nodeId)).flatMap((raw) => {
-    const { ServiceID: serviceId, DesiredState: desiredState, Status, Spec } = taskSchema.parse(raw);
+    const { ServiceID: serviceId, DesiredState: desiredState, Slot, Status, Spec } = taskSchema.parse(raw);
     const hasProcess = (Status.ContainerStatus?.PID ?? 0) > 0;
     const graceMs = getGraceMs({ TaskTemplate: Spec });
-    return serviceId ? { serviceId, state: Status.State, desiredState, hasProcess, graceMs } : [];
+    return serviceId
+      ? { serviceId, slot: Slot ?? 0, state: Status.State, desiredState, hasProcess, graceMs }
+      : [];
   });
 
 const findService = (services: readonly EngineService[], name: string): EngineService | undefined =>

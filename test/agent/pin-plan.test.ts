@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type PinFacts, type PinTask, planPin } from '../../agent/pins/plan.ts';
 
 const task = (state: string, desiredState: string, fields: Partial<PinTask> = {}): PinTask => ({
+  slot: 1,
   state,
   desiredState,
   hasProcess: state === 'running',
@@ -58,6 +59,22 @@ describe('a pin that is not held', () => {
       'none',
     ],
     ['an old event', { tasks: [stopped, assigned], downEvidence: 'event' }, 'none'],
+    ['a replacement that starts without waiting', { tasks: [old, task('preparing', 'running')] }, 'hold'],
+    [
+      'the same with concurrent writers',
+      { tasks: [old, task('preparing', 'running')], allowsConcurrentWriters: true },
+      'none',
+    ],
+    [
+      'the replacement of another replica',
+      { tasks: [old, task('preparing', 'running', { slot: 2 })] },
+      'none',
+    ],
+    [
+      'a start-first update',
+      { tasks: [task('running', 'running'), task('preparing', 'running')], isUpdating: true },
+      'none',
+    ],
     ['a slow stop within Swarm’s wait', { ...slowUpdate, stoppingForMs: 54_000 }, 'watch'],
     ['a slow stop that outlasts it', slowUpdate, 'hold'],
     ['the same with concurrent writers', { ...slowUpdate, allowsConcurrentWriters: true }, 'none'],
