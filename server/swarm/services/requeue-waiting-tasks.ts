@@ -1,5 +1,6 @@
 // Keeps a write of a service from stranding the tasks that wait for a node (stranded-tasks.ts). Every write of a spec
 // passes through here.
+
 import { isDeepStrictEqual } from 'node:util';
 import { getNextOwnRestart } from '../../../shared/own-restarts.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
@@ -9,6 +10,7 @@ import { serviceSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { getTaskRequirements } from '../tasks/task-requirements.ts';
+import { hasBlockedUpdate } from './data/pins/blocked-update.ts';
 import type { ServicesDeps } from './deps.ts';
 import { predictSpecWithEnv, type ServiceWrite, toUpdateCommand } from './moved-tasks.ts';
 import type { ServiceRead } from './read.ts';
@@ -51,8 +53,10 @@ export const requeueWaitingTasks = (
   if (isForced || !isWritten(current, next, body) || !keepsWaitingTasks(read, next)) return body;
   // If a node fits, the task may be starting right now. The service's own tasks keep their room.
   const requirements = getTaskRequirements(current.TaskTemplate ?? {}, ports);
-  if (explainTask.hasFittingNode(clusterId, requirements, id)) return body;
-  if (canReplaceWaitingTasks(read)) {
+  // Without force, the pending task of a blocked update is certain to start while the old one stops.
+  const mustReplace = hasBlockedUpdate(read);
+  if (!mustReplace && explainTask.hasFittingNode(clusterId, requirements, id)) return body;
+  if (mustReplace || canReplaceWaitingTasks(read)) {
     const update = toUpdateCommand(read, body);
     return { ...update, change: applySpecChange(update.change, getNextOwnRestart(current)) };
   }

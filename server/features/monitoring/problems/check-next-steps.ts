@@ -187,6 +187,8 @@ const findRisks = async (
   // The steps of these problems are about the data, and explain themselves.
   if (['DATA_LEFT_BEHIND', 'STALE_DATA', 'ANONYMOUS_DATA', 'REPLACEMENT_WITHOUT_DATA'].includes(kind))
     return [];
+  // The rollback of a pending update keeps the running task.
+  if (kind === 'PIN_BLOCKS_TASK') return [];
   if (mutation === 'decommissionNodes' || mutation === 'removeNodes')
     return findRemovalRisks(context, { ...subject, id: step.view?.ref ?? subject.id });
   const isRollback = mutation === 'rollbackService' || mutation === 'rollbackStack';

@@ -6,11 +6,14 @@ import { skep } from '../../../platform/steps/skep.ts';
 import { type Cluster, protectsData } from '../../../swarm/clusters/cluster.ts';
 import { suggestConcurrentWriters, suggestStopFirst } from '../../../swarm/nodes/impact/remedies.ts';
 import { isHome, isLocal } from '../../../swarm/services/data/locate-data.ts';
+import {
+  hasBlockedUpdate,
+  suggestEndingBlockedUpdate,
+} from '../../../swarm/services/data/pins/blocked-update.ts';
 import { toPinSpec } from '../../../swarm/services/data/pins/keep-pin.ts';
 import { locateCachedData } from '../../../swarm/services/data/service-data.ts';
 import { formatStartFirstRisk } from '../../../swarm/services/data/warnings/start-first-warning.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
-import { isRunning } from '../../../swarm/tasks/tasks.ts';
 import { listMountsWithTwoWriters, usesStartFirst } from '../../storage/automatic-pins/pin-risks.ts';
 import { findUnprotectedService, type PinPlanDeps } from '../../storage/automatic-pins/plan.ts';
 import type { DetectedProblem } from './problem.ts';
@@ -29,11 +32,7 @@ const diagnoseBlockedTask = (deps: PinPlanDeps, service: CachedService): Diagnos
   const { id, name, clusterId, replicas } = service;
   const tasks = deps.state.tasks(clusterId, id);
   const isScaled = (replicas ?? 0) > 1;
-  const waitsBesideOldTask =
-    tasks.some(
-      ({ state, desiredState, error }) => state === 'PENDING' && desiredState === 'RUNNING' && error,
-    ) && tasks.some((task) => isRunning(task) && task.desiredState === 'RUNNING');
-  if (!isScaled && !(usesStartFirst(service) && waitsBesideOldTask)) return null;
+  if (!isScaled && !hasBlockedUpdate({ service, tasks })) return null;
   const isLimitOfPin = hasOneReplicaPin(toPinSpec(service));
   const limit = isLimitOfPin
     ? 'its pin allows one task on its node'
@@ -41,10 +40,10 @@ const diagnoseBlockedTask = (deps: PinPlanDeps, service: CachedService): Diagnos
   return {
     kind: 'PIN_BLOCKS_TASK',
     summary: isScaled ? 'cannot start its further replicas' : 'cannot start the new task of its update',
-    cause: `it ${isScaled ? `has ${replicas} replicas` : 'updates with the order start-first'}, but ${limit}. That keeps a second writer off its data`,
+    cause: `it ${isScaled ? `has ${replicas} replicas` : 'updates with the order start-first'}, but ${limit}. That keeps a second writer off its data${isScaled ? '' : '. Do not only change the order now: Swarm would start the new task while the old one still writes'}`,
     next: isScaled
       ? mutationStep('Run one replica, also in its stack file', skep.scaleService(name, 1, id))
-      : suggestStopFirst(name),
+      : suggestEndingBlockedUpdate(name),
     alternative: isLimitOfPin
       ? suggestConcurrentWriters(service)
       : mutationStep(

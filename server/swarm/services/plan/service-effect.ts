@@ -12,6 +12,7 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { analyzeRollouts, assessRollout, planRollout, type Rollout } from '../../nodes/impact/rollouts.ts';
 import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import type { Task } from '../../tasks/tasks.ts';
+import { revertsBlockedUpdate } from '../data/pins/blocked-update.ts';
 import { warnAboutPinConflict } from '../data/pins/conflict-warning.ts';
 import { warnAboutHoldLimits } from '../data/pins/hold-warnings.ts';
 import { type LocalDataDeps, warnAboutServiceData } from '../data/warnings/local-data-warnings.ts';
@@ -148,7 +149,10 @@ export const predictServiceEffect = async (
       restarts ||
       !read ||
       !spec ||
-      !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec)),
+      !(
+        isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec)) ||
+        revertsBlockedUpdate(read, spec)
+      ),
   }));
   return predictSpecChanges(deps, cluster, changes, await warnAboutServiceData(deps, cluster, changes), wait);
 };

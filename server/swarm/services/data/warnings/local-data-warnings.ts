@@ -32,6 +32,7 @@ import type { DataTracker } from '../inventory/tracker.ts';
 import type { DataPlace } from '../locate-data.ts';
 import { isHome } from '../locate-data.ts';
 import { advisePin } from '../pins/advice.ts';
+import { warnAboutBlockedUpdate } from '../pins/blocked-update.ts';
 import { listOccupiedNodeIds } from '../pins/data-places.ts';
 import { locateServiceData } from '../service-data.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';
@@ -230,6 +231,7 @@ export const warnAboutServiceData = async (
   const isDistinct = ({ code, target, dataRisk }: Warning): boolean =>
     !stale.some((other) => other.code === code && other.target === target && (other.dataRisk || !dataRisk));
   const warnings = [
+    ...changes.flatMap(warnAboutBlockedUpdate),
     ...unmounts.flat(),
     ...stale,
     ...starts.filter(isDistinct),

@@ -1,6 +1,8 @@
 // What a fully protected cluster does not pin by itself, when it waits, and what it repairs after other tools.
+
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createClockFromSpec } from '../../../../../shared/fast-clock.ts';
+import { allowWithoutHolds } from '../../../../support/allow-without-holds.ts';
 import { at } from '../../../../support/at.ts';
 import type { AutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { startAutomaticPinFixture } from '../../../../support/automatic-pins.ts';
@@ -64,7 +66,11 @@ it('pins the release that docker deployed when the user turns protection on, and
     'it is done',
   );
   const operation = await swarm.run('updateCluster', { protection: 'FULL' });
-  expect(listWarningCodes(operation).sort()).toEqual(['PIN_ADDED', 'PREVIOUS_SPEC_REPLACED']);
+  expect(listWarningCodes(operation).sort()).toEqual([
+    'PIN_ADDED',
+    'PREVIOUS_SPEC_REPLACED',
+    'SHORT_RESTART_DELAY',
+  ]);
   expect(await swarm.isPinned('released')).toBe(true);
 });
 
@@ -142,8 +148,21 @@ describe('after other tools', () => {
     expect(nextStep.text).toContain(`"- ${toPinConstraint('crm_db')}"`);
     expect(await swarm.listTaskIds('crm_db')).toHaveLength(1);
 
-    await swarm.changeWithDocker('crm_db', ({ TaskTemplate }) => {
-      TaskTemplate.ContainerSpec.Env = ['V=2'];
+    expect(nextStep.text).toContain('"max_replicas_per_node: 1"');
+
+    // `docker service update` changes no stack file.
+    await swarm.changeWithDocker('crm_db', ({ Labels }) => {
+      Labels.owner = 'sales';
+    });
+    await swarm.run('updateService', { service: 'crm_db', forceUpdate: true });
+    expect(await swarm.listProblems('crm_db')).toMatchObject([
+      { kind: 'PIN_NOT_IN_FILE', severity: 'WARNING' },
+    ]);
+
+    // A deployment of the file with these lines replaces the labels.
+    await swarm.changeWithDocker('crm_db', (spec) => {
+      spec.Labels = inStack('crm').labels;
+      spec.TaskTemplate.ContainerSpec.Env = ['V=2'];
     });
     await until(async () => (await swarm.listReleases('crm_db')).join() === '2', 'the new release runs');
     await until(async () => (await swarm.listProblems('crm_db')).length === 0, 'the problem ends');
@@ -211,6 +230,23 @@ describe('a pin that cannot be added', () => {
     await readOnly.createWithDocker('db');
     await readOnly.waitForProblem('db', 'UNPINNED_DATA', /allow/);
     expect([await readOnly.isPinned('db'), await readOnly.listLabelled('db')]).toEqual([false, []]);
+  });
+
+  it('is a choice where no agent would hold it', async () => {
+    const unheld = await startAutomaticPinFixture({
+      hosts: 2,
+      agentEnv: () => allowWithoutHolds('services'),
+    });
+    onTestFinished(() => unheld.system.stop());
+    await unheld.createWithDocker('db');
+    await unheld.createWithDocker('tied', { constraints: [`node.hostname==${at(unheld.workers, 0)}`] });
+    expect(listWarningCodes(await unheld.run('updateCluster', { protection: 'FULL' }))).toEqual([
+      'UNPINNED_DATA',
+    ]);
+    const { alternativeStep } = await unheld.waitForProblem('db', 'UNPINNED_DATA', /allowed to hold its pin/);
+    expect(await Promise.all(['db', 'tied'].map(unheld.isPinned))).toEqual([false, false]);
+    expect(await unheld.problems.runStep(alternativeStep)).toMatchObject({ code: 0 });
+    expect(await unheld.isPinned('db')).toBe(true);
   });
 
   it('waits for the monitor period, and then for an hour in which docker can roll back', async () => {

@@ -4,6 +4,7 @@ import { at } from '../../../../support/at.ts';
 import type { AutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { startAutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { enginesLabel } from '../../../../support/engines.ts';
+import { createOutages } from '../../../../support/outages.ts';
 import { database, toPinConstraint, withVolume } from '../../../../support/pin-fixture.ts';
 import { listWarningCodes } from '../../../../support/stack-system.ts';
 import { until } from '../../../../support/until.ts';
@@ -21,6 +22,8 @@ const override = { override: ['PROTECTED_DATA'], reason: 'test' };
 
 beforeAll(async () => {
   swarm = await startAutomaticPinFixture();
+  // The simulator runs a start-first update as Swarm does only with this.
+  if (swarm.system.machines.world) createOutages(swarm.system.machines);
   [first, second] = [at(swarm.workers, 0), at(swarm.workers, 1)];
 }, 240_000);
 afterAll(() => swarm?.system.stop());
@@ -106,6 +109,7 @@ describe(`the pin of one replica (${enginesLabel})`, () => {
   it('keeps a start-first update of docker pending', async () => {
     await swarm.changeWithDocker('shop_db', (spec) => {
       spec.UpdateConfig = { ...spec.UpdateConfig, Order: 'start-first' };
+      spec.RollbackConfig = { ...spec.RollbackConfig, Order: 'start-first' };
     });
     await swarm.waitForProblem('shop_db', 'START_FIRST_ON_DATA', /stays pending/);
     expect((await swarm.refuse('updateService', { service: 'shop_db', forceUpdate: true })).message).toMatch(
@@ -115,9 +119,19 @@ describe(`the pin of one replica (${enginesLabel})`, () => {
       TaskTemplate.ContainerSpec.Env = ['V=2'];
     });
     const { nextStep } = await swarm.waitForProblem('shop_db', 'PIN_BLOCKS_TASK', /start-first/);
-    expect(await swarm.listReleases('shop_db')).toEqual(['1']);
-    expect(await swarm.problems.runStep(nextStep)).toMatchObject({ code: 0 });
-    await until(async () => (await swarm.listReleases('shop_db')).join() === '2', 'the new release runs');
+    const running = await swarm.listRunning('shop_db');
+    const stopFirst = { service: 'shop_db', updateConfig: { order: 'STOP_FIRST' } };
+    expect((await swarm.refuse('updateService', stopFirst)).message).toMatch(
+      /while the old one still writes/,
+    );
+    const { code, err } = await swarm.problems.runStep(nextStep);
+    expect(code, err).toBe(0);
+    const order = await swarm.waitForProblem('shop_db', 'START_FIRST_ON_DATA');
+    expect(await swarm.problems.runStep(order.nextStep)).toMatchObject({ code: 0 });
+    expect([await swarm.listReleases('shop_db'), await swarm.listRunning('shop_db')]).toEqual([
+      ['1'],
+      running,
+    ]);
     await waitUntilNoProblem('shop_db');
   });
 
@@ -131,7 +145,7 @@ describe(`the pin of one replica (${enginesLabel})`, () => {
     await swarm.deploy('shop', database('3'), withVolume);
     expect(await readLimit('shop_db')).toBe(1);
     await swarm.run('rollbackService', { service: 'shop_db' });
-    expect(await swarm.listReleases('shop_db')).toEqual(['2']);
+    expect(await swarm.listReleases('shop_db')).toEqual(['1']);
   });
 
   it('gives the user’s own limit back with the pin', async () => {
