@@ -26,13 +26,15 @@ import type { Log } from './log.ts';
 import { createEngineStartObserver } from './observe/engine-start.ts';
 import { type HostNetwork, systemNetwork } from './observe/host-network.ts';
 import { createInfoReader } from './observe/info-reader.ts';
-import { createHostObserver } from './observe/observe.ts';
+import { createHostObserver, readBootId } from './observe/observe.ts';
 import { createOverlayObserver } from './observe/overlay.ts';
 import { createReporter } from './observe/report.ts';
 import { createReadUsage } from './observe/usage.ts';
 import type { Statfs } from './observe/usage-disks.ts';
 import { createUsageReporter } from './observe/usage-report.ts';
 import { watchEvents } from './observe/watch.ts';
+import { openOverlapStore } from './overlaps/store.ts';
+import { createOverlapWatcher } from './overlaps/watch.ts';
 import { openPinHolds } from './pins/open.ts';
 import { createChannels } from './streams/channels.ts';
 import { readLogs } from './streams/read-logs.ts';
@@ -172,10 +174,18 @@ export async function startAgent({
     allow: config.allow,
     log,
   });
-  /** The order determines which component sends first after attaching. */
-  const components = [reporter, pinHolds, commands, witness, usageReporter, channels];
-
   const stopping = new AbortController();
+  const overlapWatcher = createOverlapWatcher({
+    engine,
+    store: openOverlapStore({ folder: stateFolder, log }),
+    bootId: config.bootId ?? readBootId(),
+    clock,
+    log,
+    signal: stopping.signal,
+  });
+  /** The order determines which component sends first after attaching. */
+  const components = [reporter, pinHolds, commands, witness, usageReporter, overlapWatcher, channels];
+
   let session: Session | undefined;
   const isEphemeral = (): boolean => identity.membership()?.isEphemeral === true;
   const requestLeave = createRequestLeave(() => session);
@@ -223,10 +233,14 @@ export async function startAgent({
     onOpen: (ended) => {
       pinHolds.onGap();
       void engineStart.onEventStreamOpen(ended);
+      overlapWatcher.onEventStreamOpen();
       // The agent or its engine has just started, perhaps after a crash in the middle of a copy.
       if (config.allow.has('RemoveVolumeCopy')) void holders.removeOrphans().catch(() => {});
     },
-    onEvent: pinHolds.onEvent,
+    onEvent: (event) => {
+      pinHolds.onEvent(event);
+      overlapWatcher.onEvent(event);
+    },
     onBreak: reporter.onEventStreamEnd,
     onNotice: async (notice) => {
       // Without a connection the notice is dropped, because the server reads everything again on reconnect.

@@ -28,6 +28,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   deleteWebhook: 'webhook rm',
   demoteNodes: 'node demote',
   deployStack: 'stack deploy',
+  dismissProblem: 'dismiss',
   dissolveCluster: 'cluster dissolve',
   drainNodes: 'drain',
   followStack: 'stack follow',

@@ -35,6 +35,7 @@ const commandsByHeading: Record<string, CommandLoaders> = {
   'Monitoring:': {
     status: async () => (await import('./commands/status.ts')).addStatus,
     problems: async () => (await import('./commands/problems.ts')).addProblems,
+    dismiss: async () => (await import('./commands/dismiss.ts')).addDismiss,
     audit: async () => (await import('./commands/audit.ts')).addAudit,
     op: async () => (await import('./commands/operation.ts')).addOperation,
     watch: async () => (await import('./commands/watch.ts')).addWatch,

@@ -148,7 +148,12 @@ export const resolveChannel = async (session: Session, name: string): Promise<Ch
   );
 
 /** Finds a problem by its id or the name of its subject. Notes are never sent, so they do not count. */
-export const resolveProblem = async (session: Session, name: string): Promise<{ id: string }> => {
+/** @param preferredKind decides between several problems of one subject. */
+export const resolveProblem = async (
+  session: Session,
+  name: string,
+  preferredKind?: string,
+): Promise<{ id: string }> => {
   const { problems } = await session.request(ProblemsDocument, {
     cluster: await getSelectedClusterId(session),
   });
@@ -156,8 +161,9 @@ export const resolveProblem = async (session: Session, name: string): Promise<{ 
   const candidates = problems.filter(
     ({ id, severity, subject }) => severity !== 'NOTE' && (id === name || isSameMachine(subject.name, name)),
   );
+  const preferred = candidates.filter(({ kind }) => kind === preferredKind);
   return pickByName(
-    candidates,
+    preferred.length > 0 ? preferred : candidates,
     name,
     ({ subject }) => [subject.name],
     'problem',

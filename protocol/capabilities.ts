@@ -29,6 +29,8 @@ export const capabilities = {
   routineProbes: 'routine-probes',
   /** ReadCluster takes `managersOnly`. Older agents would send all nodes. */
   managerReads: 'manager-reads',
+  /** The agent sends the request `overlaps`. For older agents, the server relies on the managers' tasks. */
+  overlaps: 'overlaps',
 } as const;
 
 export const capabilityNames: readonly string[] = Object.values(capabilities);

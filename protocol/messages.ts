@@ -7,6 +7,7 @@
 import * as z from 'zod/mini';
 import { channelMessageSchema } from './channel.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
+import { maxOverlapsPerRequest, overlapSchema } from './overlaps.ts';
 import { maxPinWritesPerRequest, pinWriteSchema } from './pin-writes.ts';
 import { reportSchema } from './report.ts';
 import { usageSchema } from './usage.ts';
@@ -250,6 +251,14 @@ export const agentRequests = {
   report: { input: reportSchema, answer: emptySchema },
   /** The response sets when to send the next usage report. */
   usage: { input: usageSchema, answer: z.object({ nextInMs: z.number().check(z.positive()) }) },
+  /**
+   * Reports overlaps when they begin and when they end. The server responds once it has stored those that concern
+   * protected data. It cannot judge `deferredIds` yet, so the agent sends them again. Servers up to 0.6.0 refuse it.
+   */
+  overlaps: {
+    input: z.object({ overlaps: z.array(overlapSchema).check(z.maxLength(maxOverlapsPerRequest)) }),
+    answer: z.object({ deferredIds: z.array(stringSchema) }),
+  },
   /** Forwards engine events. The server responds once it has published the nodes in `seen`. */
   notice: {
     input: z.object({

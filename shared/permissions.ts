@@ -16,7 +16,7 @@ export const permissions = {
     'Promote nodes to manager. Also required to join hosts as managers and to read the manager token.',
   'service:write': 'Create, change, roll back and remove services, and see their environment.',
   'log:read': 'Read the logs of tasks. Each reading is recorded.',
-  'problem:silence': 'Silence the notifications of problems for a time.',
+  'problem:silence': 'Silence the notifications of problems for a time, and dismiss reported overlaps.',
   'operation:cancel': 'Cancel an open operation.',
   'operation:undo': 'Undo operations. Each change also needs its own permission.',
   'node:demote': 'Demote managers.',

@@ -22,7 +22,7 @@ const featureGroups = {
     'ephemeral',
   ],
   'disaster-recovery': ['what-if', 'recovery', 'rebuild'],
-  monitoring: ['node-faults', 'problems', 'webhooks', 'notifications', 'metrics', 'tracing'],
+  monitoring: ['node-faults', 'overlaps', 'problems', 'webhooks', 'notifications', 'metrics', 'tracing'],
   people: ['offboarding'],
 };
 
@@ -83,6 +83,7 @@ const inRealTime = [
   'agent/engine/node-cache.ts',
   'agent/engine/service-cache.ts',
   'agent/engine/retry-on-conflict.ts',
+  'agent/overlaps/watch.ts',
   'agent/pins/node-checker.ts',
   'agent/main.ts',
   'agent/commands/probe-listen.ts',

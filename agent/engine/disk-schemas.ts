@@ -62,7 +62,12 @@ export const volumesSchema = z.object({ Volumes: listOf(volumeSchema) });
 export const createdVolumeSchema = volumeSchema;
 /** GET /containers/{id}/json, reduced to when it last ran. */
 export const containerTimesSchema = z.object({
-  State: z.object({ StartedAt: nullableStringSchema, FinishedAt: nullableStringSchema }),
+  State: z.object({
+    StartedAt: nullableStringSchema,
+    FinishedAt: nullableStringSchema,
+    Running: z.nullish(z.boolean()),
+    ExitCode: z.nullish(z.number()),
+  }),
 });
 /** GET /system/df. */
 export const diskUsageSchema = z.object({

@@ -179,6 +179,19 @@ export const containersSchema = z.array(
   z.object({ Id: z.string(), Names: z.nullish(z.array(z.string())), Labels: labelsSchema }),
 );
 
+/** GET /containers/json, with the state and the mounts of each container. */
+export const containerMountsSchema = z.array(
+  z.object({
+    Id: z.string(),
+    Names: z.nullish(z.array(z.string())),
+    Labels: labelsSchema,
+    State: text,
+    Mounts: z.nullish(
+      z.array(z.object({ Type: text, Name: text, Source: text, RW: z.nullish(z.boolean()) })),
+    ),
+  }),
+);
+
 /** GET /containers/{id}/json, reduced to the reasons why it may have stopped. */
 export const containerSchema = z.object({
   State: z.object({
@@ -245,6 +258,7 @@ export const eventSchema = z.object({
   Action: z.string(),
   scope: text,
   Actor: z.object({ ID: z.string(), Attributes: labelsSchema }),
+  timeNano: z.nullish(z.number()),
 });
 
 export type EngineEvent = z.infer<typeof eventSchema>;

@@ -320,6 +320,15 @@ export function createEngine({
         localRead,
       );
     },
+    /** The containers of one service or, with null, of all services on this engine, including stopped ones. */
+    containersOfService: (name: string | null) => {
+      const filters = { label: [`com.docker.swarm.service.name${name === null ? '' : `=${name}`}`] };
+      return json(
+        (docker) => docker.listContainers({ all: true, filters }),
+        schemas.containerMountsSchema,
+        diskList,
+      );
+    },
     /** Sends the container's stop signal, and kills it after the grace period. Fails if it is not running. */
     stopContainer: (id: string, graceSeconds: number) =>
       run((docker) => docker.getContainer(encode(id)).stop(withoutBody({ t: graceSeconds })), {

@@ -180,7 +180,7 @@ function listLocalAddresses(interfaces: ReadonlySet<string> | null): HostAddress
     .sort((left, right) => compare(left.interface + left.address, right.interface + right.address));
 }
 
-function readBootId(): string {
+export function readBootId(): string {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   } catch {

@@ -92,7 +92,12 @@ const toContainerJson = (
   Names: [`/${name}`],
   State: state,
   Labels: labels,
-  Mounts: mounts.map(({ volume, target }) => ({ Type: 'volume', Name: volume, Destination: target })),
+  Mounts: mounts.map(({ volume, target, isReadOnly }) => ({
+    Type: 'volume',
+    Name: volume,
+    Destination: target,
+    RW: !isReadOnly,
+  })),
 });
 
 const listEngineTasks = ({ membership }: Engine): Task[] =>

@@ -62,6 +62,7 @@ import {
   testChannelAction,
   updateChannelAction,
 } from '../features/monitoring/notifications/actions.ts';
+import { type DismissDeps, dismissProblemAction } from '../features/monitoring/problems/dismiss-action.ts';
 import {
   createSilenceAction,
   deleteSilenceAction,
@@ -182,6 +183,7 @@ export type ActionDeps = InviteAccountDeps &
   ServicesDeps &
   StacksDeps &
   SilenceDeps &
+  DismissDeps &
   RepositoryDeps &
   FollowDeps &
   RebuildDeps &
@@ -348,5 +350,6 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     deleteChannelAction(deps),
     createSilenceAction(deps),
     deleteSilenceAction(deps),
+    dismissProblemAction(deps),
   ];
 };

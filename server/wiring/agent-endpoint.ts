@@ -30,6 +30,7 @@ export const wireAgentEndpoint = ({
     notice: swarm.notice,
     recordPinWrites: recordPinWrites.bind(null, { ...deps, ...swarm }),
     usage: features.usage.record,
+    receiveOverlaps: features.receiveOverlaps,
     term: db.term,
     traces: telemetry.isTracing,
     behindProxy: config.behindProxy,

@@ -41,6 +41,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   deleteWebhook: 'delete {the webhook}',
   demoteNodes: 'demote {node} to worker',
   deployStack: special.withStack('deploy {stack}'),
+  dismissProblem: special.withOptionalNames('dismiss a problem', 'of'),
   dissolveCluster: special.dissolve,
   drainNodes: 'drain {node}',
   followStack: 'make {stack} follow git',

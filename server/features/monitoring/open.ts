@@ -11,6 +11,9 @@ import { watchNodeFaults } from './node-faults/watch.ts';
 import { createSendToChannel } from './notifications/send.ts';
 import type { NotificationSettings } from './notifications/watch.ts';
 import { startNotifier } from './notifications/watch.ts';
+import { followTasks } from './overlaps/follow-tasks.ts';
+import { createOverlapReceiver } from './overlaps/receive.ts';
+import { openOverlapStore } from './overlaps/store.ts';
 import type { GetServerCertificate } from './problems/detect-certificates.ts';
 import { createStandbyDetector } from './problems/detect-standby.ts';
 import { createSilences } from './problems/silences.ts';
@@ -42,6 +45,7 @@ export const openMonitoring = async (deps: MonitoringDeps, sources: ProblemSourc
   const standbyGraceMs = config.webhookGraceSeconds * 4_000;
   const standby = await createStandbyDetector({ db, settings: config, graceMs: standbyGraceMs, clock, log });
   const silences = await createSilences({ db, clock, hosts });
+  const overlaps = await openOverlapStore(deps);
   const problems = await createProblems({
     ...deps,
     ...sources,
@@ -49,6 +53,7 @@ export const openMonitoring = async (deps: MonitoringDeps, sources: ProblemSourc
     standby,
     webhooks: webhooks.webhooks,
     silences,
+    overlaps,
     diagnoseDisk: (host, space) => diagnoseDisk(deps, host, space),
     connectionGraceMs: config.webhookGraceSeconds * 1_000,
     agentUrls: config.agentUrls,
@@ -57,6 +62,8 @@ export const openMonitoring = async (deps: MonitoringDeps, sources: ProblemSourc
     services: {
       problems,
       silences,
+      overlaps,
+      receiveOverlaps: createOverlapReceiver({ ...deps, overlaps }),
       ...webhooks,
       /** Reports whether the latest change could be written to the audit log. */
       onAuditWrite: (succeeded: boolean): void => {
@@ -65,6 +72,9 @@ export const openMonitoring = async (deps: MonitoringDeps, sources: ProblemSourc
       },
     },
     start: async (operations: Operations): Promise<Stop> => {
+      problems.onChange(() => {
+        followTasks({ ...deps, overlaps }).catch((err) => log.warn({ err }, 'the overlaps were not updated'));
+      });
       problems.start(operations.listOpen);
       const stopNodeFaults = watchNodeFaults({ ...deps, usage: sources.usage });
       await watchAlarms({ hosts, clusters, declarations, problems, outages });

@@ -49,6 +49,7 @@ import { createConnectionLog } from './connection-log.ts';
 import type { IdentityRule } from './identity-rule.ts';
 import type { RecordReport } from './record-report.ts';
 import type { RejectedAgents } from './rejected-agents.ts';
+import type { ReceiveOverlaps, RequestLeave } from './request-handlers.ts';
 import type { RestoreDetector } from './restore-detector.ts';
 import type { ServerIdentity } from './server-identity.ts';
 import { verifyAgentSignature } from './signature.ts';
@@ -92,12 +93,6 @@ export type OpenAgentSession = (
   onProven: () => void,
 ) => AgentSession;
 
-/** @throws Failure with the reason if the host may not leave. */
-export type RequestLeave = (
-  connection: Pick<AgentConnection, 'hostId' | 'bootId'>,
-  request: ParsedRequest<'leave'>,
-) => Promise<RequestResult<'leave'>>;
-
 export type AgentSessionDeps = {
   identity: ServerIdentity;
   hosts: Hosts;
@@ -118,6 +113,7 @@ export type AgentSessionDeps = {
   recordPinWrites: (hostId: string, writes: readonly PinWrite[]) => Promise<void>;
   /** @returns the milliseconds until the agent should report its usage again. */
   usage: (hostId: string, usage: Usage) => number;
+  receiveOverlaps: ReceiveOverlaps;
   admission: AgentAdmission;
   /** The database generation. A restore starts a new one. */
   generation: string;
@@ -150,6 +146,7 @@ export const createAgentSessionFactory = ({
   notice,
   recordPinWrites,
   usage,
+  receiveOverlaps,
   admission,
   generation,
   term,
@@ -312,6 +309,7 @@ export const createAgentSessionFactory = ({
           return {};
         },
         usage: async (input) => ({ nextInMs: usage(requireAttached().hostId, input) }),
+        overlaps: ({ overlaps }) => receiveOverlaps(requireAttached().hostId, overlaps),
         complete: async ({ command, outcome, result = null, failure, seen = null, engine }) => {
           await commands.complete(requireAttached().hostId, command, {
             outcome,

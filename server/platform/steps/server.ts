@@ -14,6 +14,12 @@ const describeReceiver = ({ channel }: Receiver) =>
 
 export const serverCommands = {
   listProblems: () => read(['skep problems'], { inStack: true }),
+  dismissProblem: (problem: string) =>
+    change('dismissProblem', ['skep dismiss', problem], {
+      inStack: true,
+      concernsStack: true,
+      input: { problem },
+    }),
   listOperations: () => read(['skep op ls'], { inStack: true }),
   showOperation: (id: string) =>
     read(['skep op show', id], { inStack: true, view: stepView('OPERATION', id) }),

@@ -216,6 +216,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'problem:silence',
       selection: `deleteSilence(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
+    dismissProblem: {
+      permission: 'problem:silence',
+      selection: `dismissProblem(input: { problem: "nosuch", ${dryRun} }) ${operation}`,
+    },
     redeliver: {
       permission: 'webhook:write',
       selection: `redeliver(input: { delivery: "nosuch", ${dryRun} }) ${operation}`,

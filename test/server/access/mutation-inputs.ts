@@ -61,6 +61,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   deleteNotificationChannel: ({ channel }) => ({ id: channel }),
   createSilence: ({ cluster }) => ({ cluster, seconds: 60, reason: 'why not' }),
   deleteSilence: ({ silence }) => ({ id: silence }),
+  dismissProblem: ({ node }) => ({ problem: `node:${node}` }),
   redeliver: ({ delivery }) => ({ delivery }),
   // Names nothing but its maker.
   createSignInLink: null,

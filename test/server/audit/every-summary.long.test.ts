@@ -246,6 +246,7 @@ it('changes access and notifications', async () => {
   const { silence } = (await run('createSilence', { stack: 'shop', seconds: 3_600, reason: 'known' }))
     .payload;
   await run('deleteSilence', { id: silence.id });
+  await run('dismissProblem', { problem: 'nosuch' }, 'REFUSED');
   const { enrolment } = (await run('createEnrolment')).payload;
   await run('confirmEnrolments', { ids: [enrolment.id] });
   await run('revokeEnrolment', { id: enrolment.id });

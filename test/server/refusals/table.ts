@@ -415,6 +415,12 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       input: () => ({ problem: unknownId, seconds: 60 }),
     },
     {
+      mutation: 'dismissProblem',
+      code: 'NOT_FOUND',
+      of: 'a problem that is not there',
+      input: () => ({ problem: unknownId }),
+    },
+    {
       mutation: 'redeliver',
       code: 'NOT_FOUND',
       of: 'a delivery that is not there',

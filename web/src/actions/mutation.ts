@@ -15,6 +15,7 @@ const titles: Readonly<Record<string, string>> = {
   cancelOperation: 'Stop it',
   confirmEnrolments: 'Confirm install commands',
   decommissionNodes: 'Decommission',
+  dismissProblem: 'Dismiss',
   forgetCluster: 'Forget',
   forgetHost: 'Forget the host',
   leaveSwarm: 'Leave swarm',

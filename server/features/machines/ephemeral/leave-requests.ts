@@ -1,6 +1,6 @@
 // Handles the request of an agent to decommission its own host. The agent chooses nothing but the deadline.
 import type { Clock } from '../../../../shared/clock.ts';
-import type { RequestLeave } from '../../../hosts/agents/agent-session.ts';
+import type { RequestLeave } from '../../../hosts/agents/request-handlers.ts';
 import { type JoinLines, toLineRequester } from '../../../hosts/join-lines.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Operations } from '../../../operations/operations.ts';

@@ -32,6 +32,7 @@ import type { EphemeralHosts } from '../../machines/ephemeral/watch.ts';
 import type { Declarations } from '../../machines/fleet/declarations.ts';
 import type { AutomaticPinState } from '../../storage/automatic-pins/state.ts';
 import type { MoveStore } from '../../storage/move/store.ts';
+import type { OverlapStore } from '../overlaps/store.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
 import { createAgentlessCopyDetector } from './detect-agentless-copies.ts';
 import { detectAnonymousData } from './detect-anonymous-data.ts';
@@ -59,6 +60,7 @@ import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectNodeProblems } from './detect-nodes.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
+import { detectOverlaps } from './detect-overlaps.ts';
 import { detectPinHoldProblems, explainStopByHold } from './detect-pin-holds.ts';
 import { detectPinProblems, linkToPinProblems } from './detect-pins.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
@@ -107,6 +109,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   ephemeralHosts: EphemeralHosts;
   approvals: ApprovalStore;
   pins: PinStore;
+  overlaps: OverlapStore;
   automaticPins: AutomaticPinState;
   registries: UnpinnedDeps['registries'];
   nodeChanges: NodeChangeHistory;
@@ -165,6 +168,7 @@ export const createFindingCollector = (
   sources.moves.onChange(wake);
   sources.approvals.onChange(wake);
   sources.pins.onChange(wake);
+  sources.overlaps.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<DetectedProblem[]> => {
@@ -237,7 +241,7 @@ export const createFindingCollector = (
         ...detectSplitVolumes(sources, cluster).filter(
           ({ subject }) => !dataFindings.some((other) => other.subject.id === subject.id),
         ),
-        ...detectTwoWriters(sources, cluster.id),
+        ...detectTwoWriters(sources, cluster),
         ...detectUnprotectedData(sources, cluster),
         ...detectUnpinnedData(sources, cluster),
         ...detectSecondTasks(sources, cluster),
@@ -301,7 +305,8 @@ export const createFindingCollector = (
       operations,
       now,
     );
-    return refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));
+    const current = await refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));
+    return [...current, ...detectOverlaps(sources, current)];
   };
 
   /** Whether the agent has yet to report what shows if this problem of its host has ended. */
@@ -327,7 +332,7 @@ export const createFindingCollector = (
     if (network.isUnobservable({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
-    if (kind === 'REBUILD_UNFINISHED') return false;
+    if (kind === 'REBUILD_UNFINISHED' || kind === 'VOLUME_OVERLAP') return false;
     if (kind === 'SERVICE_MOVING' || kind === 'MOVE_UNFINISHED' || kind === 'STRAY_DATA') return false;
     if (subject.kind === 'HOST' && kind === 'HOST_REPLACED')
       return isSettling && isReplacementUnknown(sources, problem, startedAt);

@@ -1,18 +1,23 @@
-// Detects replicas that had a volume each, and share one since the data of a node was abandoned. Nothing else reports
-// them, because their service counts as at home wherever it runs.
+// Detects replicas that share a volume. That is an error for protected data. For other data it is a warning, and only
+// if each replica had its own volume until the data of a node was abandoned.
 
 import { formatNames } from '../../../../shared/format-names.ts';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { formatLocalData } from '../../../swarm/nodes/impact/local-data.ts';
 import { suggestConcurrentWriters } from '../../../swarm/nodes/impact/remedies.ts';
 import type { DataRecord } from '../../../swarm/services/data/inventory/record.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import { toCachedImpactService } from '../../../swarm/services/impact-state.ts';
-import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
+import type { CachedService } from '../../../swarm/services/state.ts';
 import { isRunning, type Task } from '../../../swarm/tasks/tasks.ts';
+import { listSharedData, type MountSources } from '../overlaps/protected-mounts.ts';
+import { confirmationTimeoutMs } from '../overlaps/receive.ts';
 import type { DetectedProblem } from './problem.ts';
+
+type Sources = MountSources & { dataTracker: DataTracker };
 
 const isAbandoned = ({ role, isExempt }: DataRecord): boolean => role === 'OTHER' && isExempt;
 
@@ -38,10 +43,7 @@ const listJointVolumes = (
   });
 };
 
-export const detectTwoWriters = (
-  { state, dataTracker }: { state: SwarmState; dataTracker: DataTracker },
-  clusterId: string,
-): DetectedProblem[] => {
+const detectAfterAbandonment = ({ state, dataTracker }: Sources, clusterId: string): DetectedProblem[] => {
   const abandoned = dataTracker.listInCluster(clusterId).filter(isAbandoned);
   return [...groupBy(abandoned, ({ serviceId }) => serviceId ?? '')].flatMap(
     ([id, records]): DetectedProblem[] => {
@@ -74,4 +76,49 @@ export const detectTwoWriters = (
       ];
     },
   );
+};
+
+const detectOnProtectedData = (
+  sources: Sources,
+  cluster: Cluster,
+  service: CachedService,
+): DetectedProblem[] => {
+  const shared = listSharedData(sources, cluster, service);
+  if (shared.length === 0) return [];
+  const { id, name } = service;
+  const places = shared.flatMap(({ mounts, nodeId, hostname }) =>
+    mounts.map((mount) => ({ ...mount, nodeId, hostname })),
+  );
+  const nodeCount = new Set(
+    sources.state
+      .tasks(cluster.id, id)
+      .filter(isRunning)
+      .map(({ nodeId }) => nodeId),
+  ).size;
+  return [
+    {
+      kind: 'TWO_WRITERS',
+      severity: 'ERROR',
+      clusterId: cluster.id,
+      subject: { kind: 'SERVICE', id, name },
+      what: `several tasks of ${name} write to one volume`,
+      summary: 'several tasks write to one volume',
+      since: null,
+      graceMs: places.some(({ isConfirmed }) => isConfirmed) ? 0 : confirmationTimeoutMs,
+      cause: `its replicas share the ${formatNames(places.map(formatLocalData), 3)}. This can corrupt a database, and the damage may show only after a minute, or much later`,
+      next: mutationStep('Run one replica on each node', skep.scaleService(name, nodeCount, id), cluster.id),
+      alternative: suggestConcurrentWriters(service),
+    },
+  ];
+};
+
+export const detectTwoWriters = (sources: Sources, cluster: Cluster): DetectedProblem[] => {
+  const errors = sources.state
+    .services(cluster.id)
+    .flatMap((service) => detectOnProtectedData(sources, cluster, service));
+  const warnings = detectAfterAbandonment(sources, cluster.id);
+  return [
+    ...errors,
+    ...warnings.filter(({ subject }) => !errors.some((error) => error.subject.id === subject.id)),
+  ];
 };

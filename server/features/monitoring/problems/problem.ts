@@ -37,7 +37,9 @@ export const problemKinds = {
   UNPINNED_DATA: 'A protected cluster has a service with local data and no pin.',
   STALE_DATA: 'A task runs on the outdated copy of its data that a move left behind.',
   TWO_WRITERS:
-    'Several tasks write to the same data: an old task beside its successor, or replicas that had a volume each until a node was decommissioned.',
+    'Several tasks write to the same data: an old task beside its successor, replicas that share protected data, or replicas that had a volume each until a node was decommissioned.',
+  VOLUME_OVERLAP:
+    'Two tasks of a service ran at the same time on the same protected data. The problem stays until someone dismisses it.',
   PIN_DROPPED: 'A pinned service has lost its constraint, as after `docker stack deploy`.',
   PIN_NOT_IN_FILE: 'A tool other than Skep deploys a pinned service, and its next deployment drops the pin.',
   PIN_BLOCKS_TASK:

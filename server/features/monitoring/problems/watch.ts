@@ -109,6 +109,12 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
       if (isOutdated())
         await refresh(isOutdated).catch((err) => log.error({ err }, 'problems could not be looked for'));
     },
+    /** Lets the caller of a change read a list that reflects the change. */
+    refresh: async (): Promise<void> => {
+      await refresh(() => !loop.signal.aborted).catch((err) =>
+        log.error({ err }, 'problems could not be looked for'),
+      );
+    },
     /** Also includes the problems that another one covers. */
     listAll: (): readonly Problem[] => [...open.values()],
     listSymptoms: (id: string): readonly Problem[] => symptoms.get(id) ?? [],

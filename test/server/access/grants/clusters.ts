@@ -27,6 +27,7 @@ export type StackObjects = {
   secret: string;
   operation: string;
   silence: string;
+  problem: string;
 };
 
 const stacksByCluster = [
@@ -146,7 +147,7 @@ export const createStackObjects = async (
       resources: [{ kind: 'VOLUME', name: outsideVolume }],
     });
   // No node satisfies this constraint, so every place has a problem.
-  await callDocker(host, 'POST', '/services/create', {
+  const stuck = await callDocker<{ ID: string }>(host, 'POST', '/services/create', {
     Name: `${name}stuck`,
     Labels: stack === null ? {} : { 'com.docker.stack.namespace': stack },
     TaskTemplate: {
@@ -165,6 +166,7 @@ export const createStackObjects = async (
     secret: name,
     operation,
     silence: silence.payload.silence.id,
+    problem: `service:${stuck.ID}`,
   };
 };
 

@@ -201,5 +201,6 @@ export const stackMutationRules: Rules = {
   undoOperation: { ...inStack(({ operation }) => ({ id: operation })), alsoNeeds: ['service:write'] },
   createSilence: inStack(({ cluster, stack }) => ({ cluster, stack, seconds: 60 })),
   deleteSilence: inStack(({ silence }) => ({ id: silence })),
+  dismissProblem: inStack(({ problem }) => ({ problem })),
   createSignInLink: { ...open, args: {} },
 };
