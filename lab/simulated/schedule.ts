@@ -391,6 +391,7 @@ const delayStart = (
   task.isDelayed = true;
   runWhen(world, isDue, () => {
     task.isDelayed = false;
+    if (task.desiredState === 'running') bumpVersion(world, cluster, task);
   });
 };
 

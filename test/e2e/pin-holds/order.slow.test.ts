@@ -2,7 +2,7 @@
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { allowedNames } from '../../../protocol/allow.ts';
+import { allowWithoutHolds } from '../../support/allow-without-holds.ts';
 import { at } from '../../support/at.ts';
 import { readAudit } from '../../support/audit-log.ts';
 import { startInProcessAgent } from '../../support/in-process.ts';
@@ -11,7 +11,7 @@ import { type PinHoldSwarm, startPinHoldSwarm } from '../../support/pin-hold-swa
 import type { Member } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
-const allowAllButHolds = allowedNames.filter((name) => name !== 'HoldPins').join();
+const allowAllButHolds = allowWithoutHolds('services').SKEP_AGENT_ALLOW;
 
 const startWithDatabase = async (env: NodeJS.ProcessEnv = {}) => {
   const swarm = await startPinHoldSwarm({ hosts: 2, agentEnv: () => env });

@@ -104,7 +104,7 @@ it.each([
   await swarm.succeed('updateService', { cluster: swarm.cluster, service: name, detach: true, ...change });
   // Any write of a node makes the scheduler try the waiting task again.
   const { ID } = at(await listNodes(swarm.manager.host), 0);
-  await changeNode(swarm.manager.host, ID, () => ({ Labels: { changed: name } }));
+  await changeNode(swarm.manager.host, ID, ({ Labels }) => ({ Labels: { ...Labels, changed: name } }));
   expect(swarm.outages.readPinLabel(name, first.host.hostname)).toBe('held');
   allowStops();
   await swarm.expectRecovery(name, first);
@@ -112,6 +112,7 @@ it.each([
 
 it.each([
   ['replaces its task', 'docker-release', (spec: any) => (spec.TaskTemplate.ContainerSpec.Env = ['V=2'])],
+  ['replaces no task', 'docker-relabel', (spec: any) => (spec.Labels = { ...spec.Labels, team: 'shop' })],
 ])('starts a service after a change by docker during the outage that %s', async (_, name, change) => {
   const { outages } = swarm;
   await createDatabase(name, first);
