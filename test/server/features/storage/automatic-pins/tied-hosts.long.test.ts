@@ -41,7 +41,7 @@ it('becomes an ordinary pin in a move that replaces the constraint', async () =>
 it('follows a host that leaves and joins again with docker', async () => {
   await createTied('db', first);
   const engine = createEngineApi(first.host);
-  const [{ ID: oldTaskId }] = await swarm.listTasks('db');
+  const oldTaskId = at(await swarm.listRunning('db'), 0).id;
   await engine.post('/swarm/leave');
   await engine.post('/swarm/join', {
     ListenAddr: '0.0.0.0:2377',
@@ -64,7 +64,7 @@ it('ends with a replaced host, whose successor stays drained until its data is a
   const input = { hostId: first.hostId, replacementId: replacement.hostId };
   const preview = await until(async () => {
     const operation = await swarm.perform('replaceHost', { ...input, dryRun: true });
-    return operation.failure === null && operation;
+    return operation.failure === null ? operation : null;
   }, 'the old node is Down');
   expect(listWarningCodes(preview)).toContain('LOCAL_DATA');
   expect(listWarningCodes(preview)).not.toContain('UNPLACEABLE');
