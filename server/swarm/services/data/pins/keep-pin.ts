@@ -33,7 +33,7 @@ import { pickPinParts, withPin } from './write-spec.ts';
 
 type Update = CommandBodyOf<'UpdateService'>;
 
-export type KeepPinDeps = {
+type KeepPinDeps = {
   pins: Pick<PinStore, 'find'>;
   clusters: Pick<Clusters, 'find'>;
   hosts: Pick<Hosts, 'find'>;
