@@ -31,7 +31,7 @@ describe.skipIf(engines.kind === 'real')('the records of pin holds', { timeout: 
     until(
       async () => {
         const records = await listRecords(...actions);
-        return records.length >= count && records;
+        return records.length >= count ? records : null;
       },
       `${count} records of ${actions.join(', ')}`,
     );
