@@ -162,6 +162,14 @@ describe.each([
     expect((await readNode(id)).Version).toEqual(node.Version);
   });
 
+  test.skipIf(isSkipped)('an update for an earlier version of a node changes nothing', async () => {
+    const id = nodeIds[1] ?? '';
+    const { version } = await update(id, { setLabels: [{ key: 'pin', value: 'held' }] });
+    const release = { setLabels: [{ key: 'pin', value: 'true' }], ifVersion: Number(version) };
+    expect(await update(id, release)).toMatchObject({ changed: false });
+    expect((await readNode(id)).Spec).toMatchObject({ Labels: { pin: 'held' } });
+  });
+
   test.skipIf(isSkipped)('many updates of one node at once lose no label', async () => {
     const id = nodeIds[1] ?? '';
     const keys = ['one', 'two', 'three', 'four'];
