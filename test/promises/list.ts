@@ -570,4 +570,19 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
       },
     ],
   },
+  {
+    statement:
+      'When a node returns from Down, a pinned service starts there only after its old task has stopped, also while the server is down. This needs the running agent of one manager.',
+    tests: [
+      {
+        test: 'test/promises/one-writer.slow.test.ts',
+        name: 'gives a pinned service no second writer when its node returns from Down, with or without the server',
+        broken: {
+          file: 'agent/pins/plan.ts',
+          find: "if (tasks.some(isOldWriter)) return 'watch';",
+          replace: "if (tasks.some(isOldWriter)) return 'release';",
+        },
+      },
+    ],
+  },
 ];

@@ -34,7 +34,10 @@ const createPinned = async (name: string, hosts: string[], RestartPolicy: object
     replicas: hosts.length,
     container: { StopGracePeriod: 20e9 },
     updateConfig: { Monitor: 1e9, FailureAction: 'pause' },
-    template: { RestartPolicy, Placement: { Constraints: hosts.length > 1 ? ['node.role==worker'] : [`node.id==${nodeId}`] } },
+    template: {
+      RestartPolicy,
+      Placement: { Constraints: hosts.length > 1 ? ['node.role==worker'] : [`node.id==${nodeId}`] },
+    },
   });
   await waitForRunning(name, hosts.length);
   await swarm.run('pinService', { service: name, hosts });
@@ -46,7 +49,10 @@ const holdLate = async (name: string): Promise<void> => {
     (await swarm.listTasks(name)).filter(({ NodeID }) => NodeID === nodeId);
   await until(async () => (await listOnNode()).length > 1, 'the replacement is assigned', 60_000);
   await setLabel(name, 'held');
-  await until(async () => (await listOnNode()).some(({ Status }) => Status.State === 'rejected'), 'it is rejected');
+  await until(
+    async () => (await listOnNode()).some(({ Status }) => Status.State === 'rejected'),
+    'it is rejected',
+  );
 };
 
 it('completes an update whose new task a hold has rejected', async () => {
@@ -73,5 +79,6 @@ it('restarts the replica that a late hold has stopped, and leaves the other one 
   await waitForRunning('db', 2);
   expect(await swarm.listRunning('db')).toContainEqual(healthy);
   const { Spec, PreviousSpec } = await swarm.inspect('db');
-  for (const { TaskTemplate } of [Spec, PreviousSpec]) expect(TaskTemplate.Placement.Constraints).toEqual(constraints);
+  for (const { TaskTemplate } of [Spec, PreviousSpec])
+    expect(TaskTemplate.Placement.Constraints).toEqual(constraints);
 }, 400_000);
