@@ -30,7 +30,9 @@ const meshFile = 'test/e2e/mesh/load-balancer.long.real.test.ts';
 /** Each takes an hour or more, so no other suite includes them. */
 const faultsFile = 'test/e2e/node-faults/game.long.real.test.ts';
 const falseAlarmsFile = 'test/e2e/node-faults/false-alarms.long.real.test.ts';
-const separateFiles = [meshFile, faultsFile, falseAlarmsFile];
+/** It runs four swarms at once, so no other suite includes it. */
+const oneWriterFile = 'test/e2e/one-writer/one-writer.long.real.test.ts';
+const separateFiles = [meshFile, faultsFile, falseAlarmsFile, oneWriterFile];
 const oldestVersion = '20.10';
 
 /** Returns the engines that SKEP_ENGINES selects, for the suites that can run on any. */
@@ -90,11 +92,12 @@ export const suiteDescriptions: Readonly<Record<string, string>> = {
   mesh: 'reboots three managers behind HAProxy, in qemu; weekly',
   faults: 'breaks the ports, disks, engines and more of the reference swarm, one at a time; weekly',
   'false-alarms': 'an hour of updates, load and maintenance that must impair no node; weekly',
+  'one-writer': '40 cuts, stalls, reboots and updates that must give no database a second writer; weekly',
   patching: 'restarts five real engines under HTTP load, with graceful maintenance',
   impact: 'compares the predicted impact with 98 changes on real engines',
   takeovers: 'kills the active one of two servers 20 times, with its database, and freezes it once',
   machines: 'plays 200 random steps in the life of machines, on real engines',
-  all: 'all tests on all engines, except --mesh, --faults and --false-alarms (several hours)',
+  all: 'all tests on all engines, except --mesh, --faults, --false-alarms and --one-writer (several hours)',
 };
 
 export const suiteProjects: readonly SuiteProject[] = [
@@ -152,6 +155,7 @@ export const suiteProjects: readonly SuiteProject[] = [
   { name: 'mesh:newest', engines: 'newest', include: [meshFile] },
   { name: 'faults:selected', engines: selectEngines(stableVersion), include: [faultsFile] },
   { name: 'false-alarms:selected', engines: selectEngines(stableVersion), include: [falseAlarmsFile] },
+  { name: 'one-writer:selected', engines: selectEngines(stableVersion), include: [oneWriterFile] },
 
   {
     name: 'patching:selected',

@@ -36,6 +36,7 @@ jobs:
           - bash .ci/run --mesh
           - bash .ci/run --faults
           - bash .ci/run --false-alarms
+          - bash .ci/run --one-writer
           - SKEP_TEST_REPETITIONS=all bash .ci/run
           - bash .ci/run --unit && npm test -- --postgres
           - bash .ci/run --unit && npm run promises

@@ -200,6 +200,7 @@ describe('names in the documents', () => {
         'test/e2e/health/engine-reports.long.real.test.ts',
         'test/e2e/node-faults/false-alarms.long.real.test.ts',
         'test/e2e/node-faults/game.long.real.test.ts',
+        'test/e2e/one-writer/one-writer.long.real.test.ts',
         'test/e2e/volumes/volumes.slow.test.ts',
         'test/suites.config.ts',
         'test/support/booted-machine.ts',
