@@ -15,7 +15,7 @@ import { orphanTasks } from './schedule.ts';
 import { hasRunningContainer } from './task-reports.ts';
 
 /** Two containers of one service that ran on one node at the same time. */
-export type Overlap = { service: string; hostname: string; containerIds: [older: string, newer: string] };
+type Overlap = { service: string; hostname: string; containerIds: [older: string, newer: string] };
 
 export type SimulatedOutages = {
   /** Sets the model time that the service's containers need to stop, whatever their grace period. */

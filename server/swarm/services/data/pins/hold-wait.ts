@@ -19,7 +19,7 @@ export const listHeldNodes = (
     ? [...nodes.values()].filter((node) => isPinHeld(node.labels, service.name) && !isSuperseded(node, nodes))
     : [];
 
-export const toHoldWait = ({ hostname, status }: Pick<ObservedNode, 'hostname' | 'status'>): HoldWait =>
+const toHoldWait = ({ hostname, status }: Pick<ObservedNode, 'hostname' | 'status'>): HoldWait =>
   status.state === 'READY'
     ? { isNodeReady: true, text: `waits for its old task on ${hostname} to stop` }
     : { isNodeReady: false, text: `waits for ${hostname} to return` };
