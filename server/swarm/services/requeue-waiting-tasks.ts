@@ -10,7 +10,7 @@ import { serviceSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { getTaskRequirements } from '../tasks/task-requirements.ts';
-import { hasBlockedUpdate } from './data/pins/blocked-update.ts';
+import { hasBlockedUpdate, revertsBlockedUpdate } from './data/pins/blocked-update.ts';
 import type { ServicesDeps } from './deps.ts';
 import { predictSpecWithEnv, type ServiceWrite, toUpdateCommand } from './moved-tasks.ts';
 import type { ServiceRead } from './read.ts';
@@ -25,6 +25,7 @@ export const keepsWaitingTasks = (read: ServiceRead, next: ServiceSpec): boolean
   const waitingCount = countWaitingReplicas(read);
   return (
     waitingCount > 0 &&
+    !revertsBlockedUpdate(read, next) &&
     (next.Mode?.Replicated?.Replicas ?? 1) > (read.service.replicas ?? 0) - waitingCount &&
     isDeepStrictEqual(getConstraints(read.stored.spec), getConstraints(next)) &&
     listReplacedFields(read.stored.spec, next).length === 0
