@@ -1,17 +1,12 @@
-// Cuts off the node of a pinned PostgreSQL that stops slowly. An operator who follows the printed steps keeps every row.
+// Cuts off the node of a PostgreSQL that stops slowly and has no pin to hold, only its user's constraint. An operator
+// who follows the manual keeps every row. test/e2e/one-writer/ covers databases with a pin.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { at } from '../../support/at.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { until } from '../../support/until.ts';
-import {
-  adoptWithCli,
-  type Installation,
-  runOnWorkstation,
-  startInstallation,
-  startTimeoutMs,
-} from './installation.ts';
+import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } from './installation.ts';
 import { editShop, expectEveryRow } from './shop.ts';
 
 const timeoutMs = 600_000;
@@ -26,7 +21,7 @@ const slowShutdown = `    entrypoint:
 `;
 
 describe.skipIf(engines.kind !== 'real')(
-  `a network cut of a database that stops slowly (${enginesLabel})`,
+  `a network cut of a database without a pin (${enginesLabel})`,
   { timeout: timeoutMs },
   () => {
     let installation: Installation;
@@ -37,28 +32,38 @@ describe.skipIf(engines.kind !== 'real')(
       (await installation.run(`docker node inspect -f '{{.Status.State}}' ${home.hostname}`)).out.trim();
     const countContainers = async (): Promise<number> =>
       (await installation.swarm.listContainers('shop_db')).length;
-    const waitForCommand = (availability: string): Promise<string> =>
-      waitFor(`skep problems advises the availability ${availability}`, async () => {
-        const { out } = await runOnWorkstation(installation.swarm, 'skep problems');
-        const pattern = new RegExp(`skep node update --availability ${availability} \\S+`);
-        return pattern.exec(out)?.[0] ?? expect.fail(out);
-      });
 
     const runManualCommand = async (index: number): Promise<void> => {
-      const command = at(readShellBlocks('docs/apps/volumes.md', '## Survive a network cut'), index);
+      const command = at(
+        readShellBlocks('docs/apps/volumes.md', '## Survive a network cut').filter((block) =>
+          block.includes('--availability'),
+        ),
+        index,
+      );
       await installation.run(command.replace('web-2', home.hostname));
     };
 
-    /** Calls `pause` when the node is Down and `activate` when it is Ready again, and checks the rows much later. */
-    const runCut = async (pause: () => Promise<unknown>, activate: () => Promise<void>): Promise<void> => {
+    beforeAll(async () => {
+      installation = await startInstallation();
+      const { swarm, run } = installation;
+      await adoptWithCli(installation);
+      home = at(await swarm.listContainers('shop_db'), 0).host;
+      editShop(swarm, '[node.role==worker]\n\n  writer:', `[node.hostname==${home.hostname}]\n\n  writer:`);
+      editShop(swarm, '  db:\n', `  db:\n${slowShutdown}`);
+      await run('skep stack deploy -c stacks/shop/stack.yml shop');
+      await expectEveryRow(swarm);
+    }, 2 * startTimeoutMs);
+    afterAll(() => installation?.swarm.down());
+
+    it('keeps every row if the operator runs the manual’s activation as soon as the node is Ready', async () => {
       await home.cut();
       await waitFor('the node is Down', async () => (await readNodeState()) === 'down');
-      await pause();
+      await runManualCommand(0);
       await home.heal();
       const checkAtMs = Date.now() + damageDelayMs;
       await waitFor('the node is Ready', async () => (await readNodeState()) === 'ready');
       expect(await countContainers()).toBe(1);
-      await activate();
+      await runManualCommand(1);
       let maxContainers = 0;
       await waitFor('any damage has had time to show', async () => {
         maxContainers = Math.max(maxContainers, await countContainers());
@@ -69,33 +74,6 @@ describe.skipIf(engines.kind !== 'real')(
       // A replacement that started late checks its lock file after that.
       await waitFor('the replacement has run for a minute', async () => Date.now() > checkAtMs + 30_000);
       await expectEveryRow(installation.swarm);
-    };
-
-    beforeAll(async () => {
-      installation = await startInstallation();
-      const { swarm, run } = installation;
-      await adoptWithCli(installation, { protection: '--protect' });
-      editShop(swarm, '  db:\n', `  db:\n${slowShutdown}`);
-      await run('skep stack deploy -c stacks/shop/stack.yml shop');
-      await expectEveryRow(swarm);
-      home = at(await swarm.listContainers('shop_db'), 0).host;
-    }, 2 * startTimeoutMs);
-    afterAll(() => installation?.swarm.down());
-
-    it('keeps every row if the operator runs each printed command at once', () =>
-      runCut(
-        async () => installation.run(await waitForCommand('pause')),
-        async () => {
-          const command = await waitForCommand('active');
-          expect.soft(await countContainers()).toBe(0);
-          await installation.run(command);
-        },
-      ));
-
-    it('keeps every row if the operator runs the manual’s activation as soon as the node is Ready', () =>
-      runCut(
-        () => runManualCommand(0),
-        () => runManualCommand(1),
-      ));
+    });
   },
 );
