@@ -24,6 +24,7 @@ import { nodeHealth } from './measures/node-health.ts';
 import { nodeList } from './measures/node-list.ts';
 import { nodes } from './measures/nodes.ts';
 import { patching } from './measures/patching.ts';
+import { pinHold } from './measures/pin-hold.ts';
 import { pipelineWait } from './measures/pipeline-wait.ts';
 import { serviceLogs } from './measures/service-logs.ts';
 import { services } from './measures/services.ts';
@@ -40,6 +41,7 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   API: [engineToSubscriber, mutationMeasure, nodeChanges, nodeList, bulkLabels, nodes, fanOut],
   Deployments: [stackDeploy, pipelineWait, gitSync],
   Patching: [patching],
+  'Protecting data': [pinHold],
   'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
   'Many hosts': [
