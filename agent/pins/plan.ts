@@ -7,6 +7,7 @@ import { slowStopGraceSeconds } from '../../shared/service-pins.ts';
 /** A task on the node. The states are Docker's. */
 export type PinTask = {
   slot: number;
+  createdAtMs: number;
   state: string;
   desiredState: string;
   /** Whether the node last reported a process for it. */
@@ -48,16 +49,22 @@ const isLive = ({ state }: PinTask): boolean => !endedStates.has(state);
 export const isOldWriter = (task: PinTask): boolean =>
   isLive(task) && ['shutdown', 'remove'].includes(task.desiredState);
 
-const isStartedReplacement = (task: PinTask): boolean =>
-  !isOldWriter(task) && ['starting', 'running'].includes(task.state);
+const hasStarted = ({ state }: PinTask): boolean => ['starting', 'running'].includes(state);
 
-/** The managers set these states without asking the node, so the container may still run. */
-const isUnconfirmed = ({ state, hasProcess }: PinTask): boolean =>
-  state === 'orphaned' || (state === 'rejected' && hasProcess);
+/**
+ * The managers orphan and reject a task without asking its node, so its container may run. A rejected task without a
+ * process may have been starting, which only a later task rules out.
+ */
+const isUnconfirmed = (task: PinTask, lastStoppedAtMs: number): boolean =>
+  task.state === 'orphaned' ||
+  (task.state === 'rejected' && (task.hasProcess || task.createdAtMs >= lastStoppedAtMs));
 
 /** Swarm deletes the oldest tasks first, so a stopped task also shows that no later one was deleted. */
-const provesStop = (tasks: readonly PinTask[]): boolean =>
-  tasks.some(({ state }) => stoppedStates.has(state)) && !tasks.some(isUnconfirmed);
+const provesStop = (tasks: readonly PinTask[]): boolean => {
+  const stopped = tasks.filter(({ state }) => stoppedStates.has(state));
+  const lastStoppedAtMs = Math.max(...stopped.map(({ createdAtMs }) => createdAtMs));
+  return stopped.length > 0 && !tasks.some((task) => isUnconfirmed(task, lastStoppedAtMs));
+};
 
 const planRelease = ({ tasks, hasRemovedWriter, graceMs, heldForMs }: PinFacts): PinDecision => {
   if (tasks.some(isOldWriter)) return 'watch';
@@ -80,8 +87,10 @@ const isStartingEarly = (tasks: readonly PinTask[]): boolean => {
 
 const planHold = (facts: PinFacts): PinDecision => {
   const { tasks, isUpdating, downEvidence, stoppingForMs } = facts;
-  // A hold makes Swarm reject every current task of the service on the node.
-  const canHold = tasks.some(isOldWriter) && !tasks.some(isStartedReplacement);
+  // A hold makes Swarm reject every current task of the service on the node. An old task that has not started never
+  // will, although Swarm may still assign it.
+  const started = tasks.filter(hasStarted);
+  const canHold = started.length > 0 && started.every(isOldWriter);
   // An ordinary update looks like a return from Down, but Swarm waits for its old task.
   if (canHold && (downEvidence === 'event' || (downEvidence === 'gap' && !isUpdating))) return 'hold';
   if (facts.allowsConcurrentWriters) return 'none';

@@ -21,6 +21,7 @@ const statusSchema = z.object({ Status: z.object({ State: z.string() }) });
 
 const taskSchema = z.object({
   ServiceID: z.nullish(z.string()),
+  CreatedAt: z.string(),
   Slot: z.nullish(z.number()),
   DesiredState: z.string(),
   Status: z.object({
@@ -49,11 +50,26 @@ export const readNodeTasks = async (
   nodeId: string,
 ): Promise<(PinTask & { serviceId: string })[]> =>
   (await engine.nodeTasks(nodeId)).flatMap((raw) => {
-    const { ServiceID: serviceId, DesiredState: desiredState, Slot, Status, Spec } = taskSchema.parse(raw);
+    const {
+      ServiceID: serviceId,
+      DesiredState: desiredState,
+      CreatedAt,
+      Slot,
+      Status,
+      Spec,
+    } = taskSchema.parse(raw);
     const hasProcess = (Status.ContainerStatus?.PID ?? 0) > 0;
     const graceMs = getGraceMs({ TaskTemplate: Spec });
     return serviceId
-      ? { serviceId, slot: Slot ?? 0, state: Status.State, desiredState, hasProcess, graceMs }
+      ? {
+          serviceId,
+          slot: Slot ?? 0,
+          createdAtMs: Date.parse(CreatedAt),
+          state: Status.State,
+          desiredState,
+          hasProcess,
+          graceMs,
+        }
       : [];
   });
 

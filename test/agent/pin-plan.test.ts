@@ -4,6 +4,7 @@ import { type PinFacts, type PinTask, planPin } from '../../agent/pins/plan.ts';
 
 const task = (state: string, desiredState: string, fields: Partial<PinTask> = {}): PinTask => ({
   slot: 1,
+  createdAtMs: 0,
   state,
   desiredState,
   hasProcess: state === 'running',
@@ -75,6 +76,11 @@ describe('a pin that is not held', () => {
       { tasks: [task('running', 'running'), task('preparing', 'running')], isUpdating: true },
       'none',
     ],
+    [
+      'an old task that was still pending at the release',
+      { tasks: [stopped, task('assigned', 'shutdown'), task('assigned', 'running')], downEvidence: 'event' },
+      'none',
+    ],
     ['a slow stop within Swarm’s wait', { ...slowUpdate, stoppingForMs: 54_000 }, 'watch'],
     ['a slow stop that outlasts it', slowUpdate, 'hold'],
     ['the same with concurrent writers', { ...slowUpdate, allowsConcurrentWriters: true }, 'none'],
@@ -92,7 +98,16 @@ describe('a held pin', () => {
     ['a task that was scaled away', { tasks: [stopped, task('running', 'remove')] }, 'watch'],
     ['a stopped task', { tasks: [stopped] }, 'release'],
     ['a task that a reboot has ended', { tasks: [task('failed', 'shutdown')] }, 'release'],
-    ['a rejected replacement that never ran', { tasks: [stopped, task('rejected', 'ready')] }, 'release'],
+    [
+      'a rejected replacement, which may have started',
+      { tasks: [stopped, task('rejected', 'shutdown', { createdAtMs: 1 })] },
+      'watch',
+    ],
+    [
+      'a task that an earlier hold has rejected',
+      { tasks: [task('rejected', 'shutdown', { createdAtMs: -1 }), stopped] },
+      'release',
+    ],
     ['an orphaned task', { tasks: [stopped, orphaned], heldForMs: 19_999 }, 'watch'],
     ['the same after the grace period', { tasks: [stopped, orphaned], heldForMs: 20_000 }, 'release'],
     ['a task that was rejected while it ran', { tasks: [stopped, rejectedWhileRunning] }, 'watch'],

@@ -4,7 +4,7 @@
 import { z } from 'zod';
 import { isPinHeld, pinLabelValue, toPinLabel } from '../../../../shared/service-pins.ts';
 import { getHostNodeId } from '../../../hosts/host.ts';
-import { defineAction } from '../../../operations/action.ts';
+import { defineAction, type Run } from '../../../operations/action.ts';
 import { noEffect } from '../../../operations/task-effect.ts';
 import { markUnchanged } from '../../../operations/unchanged.ts';
 import { toNodeTargets } from '../../../operations/writes.ts';
@@ -13,6 +13,9 @@ import { readRunningTasks } from '../../../swarm/membership/leftover-tasks.ts';
 import { resolveService } from '../../../swarm/services/deps.ts';
 import { hasNotEnded } from '../../../swarm/tasks/tasks.ts';
 import type { PinHoldDeps } from './deps.ts';
+
+/** The release of another pin on the same node changes its version too. */
+const maxAttempts = 5;
 
 type HeldPin = { clusterId: string; serviceId: string; nodeId: string };
 
@@ -42,6 +45,20 @@ export const validateRelease = async (
   return (await readNode())?.version === node.version ? { node, serviceName: read.service.name } : null;
 };
 
+/** @returns whether it has released the pin. */
+const tryRelease = async (deps: PinHoldDeps, run: Run, pin: HeldPin): Promise<boolean> => {
+  const confirmed = await validateRelease(deps, pin);
+  if (!confirmed) return false;
+  const { node, serviceName } = confirmed;
+  const change = {
+    setLabels: [{ key: toPinLabel(serviceName), value: pinLabelValue }],
+    ifVersion: node.version,
+    stepKey: String(node.version),
+  };
+  const hasChanged = ({ version }: NodeObservation): boolean => version !== node.version;
+  return Boolean(await deps.change.apply(run, pin.clusterId, node.id, change, hasChanged));
+};
+
 export const releaseHeldPinAction = (deps: PinHoldDeps) =>
   defineAction({
     name: 'releaseHeldPin',
@@ -59,16 +76,8 @@ export const releaseHeldPinAction = (deps: PinHoldDeps) =>
     validate: async () => ({ effect: noEffect }),
     execute: (run, pin) =>
       run.forEachTarget(async (target) => {
-        const confirmed = await validateRelease(deps, pin);
-        if (!confirmed) return markUnchanged(run, target);
-        const { node, serviceName } = confirmed;
-        const change = {
-          setLabels: [{ key: toPinLabel(serviceName), value: pinLabelValue }],
-          ifVersion: node.version,
-          stepKey: String(node.version),
-        };
-        const hasChanged = ({ version }: NodeObservation): boolean => version !== node.version;
-        if (!(await deps.change.apply(run, pin.clusterId, node.id, change, hasChanged)))
-          markUnchanged(run, target);
+        for (let attempt = 0; attempt < maxAttempts; attempt += 1)
+          if (await tryRelease(deps, run, pin)) return;
+        markUnchanged(run, target);
       }),
   });

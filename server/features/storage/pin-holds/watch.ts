@@ -12,7 +12,7 @@ import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { listHeldNodes } from '../../../swarm/services/data/pins/hold-wait.ts';
 import { getServiceLock } from '../../../swarm/services/deps.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
-import { hasNotEnded } from '../../../swarm/tasks/tasks.ts';
+import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
 import type { Stop } from '../../deps.ts';
 import type { PinHoldDeps } from './deps.ts';
 import { planRestart } from './plan-restart.ts';
@@ -29,6 +29,8 @@ const retryDelays = { firstMs: 15_000, maxMs: 3_600_000 };
 const waitSeconds = 60;
 /** The managers' agents release most pins at once, which needs no operation. */
 const agentHeadStartMs = 2_000;
+/** A task that was rejected while it started can get its container seconds later. */
+const rejectedStartMs = 10_000;
 /** A pending task is stranded only if Swarm does not place it after the release. */
 const schedulerHeadStartMs = 3_000;
 
@@ -43,6 +45,11 @@ type Candidate = {
 };
 
 type Attempts = { nextAtMs: number; checkCount: number; operationCount: number };
+
+const isLastTaskRejected = (tasks: readonly Task[], nodeId: string): boolean =>
+  tasks
+    .filter((task) => task.nodeId === nodeId)
+    .toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt))[0]?.state === 'REJECTED';
 
 const listReleases = (deps: PinHoldDeps, { id: clusterId, nodes }: Cluster, service: Service): Candidate[] =>
   listHeldNodes(nodes, service)
@@ -59,7 +66,9 @@ const listReleases = (deps: PinHoldDeps, { id: clusterId, nodes }: Cluster, serv
         node: nodeId,
         reason: `no old container runs on ${hostname}`,
       },
-      delayMs: agentHeadStartMs,
+      delayMs: isLastTaskRejected(deps.state.tasks(clusterId, service.id), nodeId)
+        ? rejectedStartMs
+        : agentHeadStartMs,
       validate: () => validateRelease(deps, { clusterId, serviceId: service.id, nodeId }),
     }));
 
