@@ -92,7 +92,9 @@ export const formatTaskCauses = (tasks: readonly TaskWithCause[]): string[] => {
       ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
     );
     // A pending task matters even if its slot has a running one, because it blocks an update from finishing.
-    if (isRunning && slotTasks[0]?.state !== 'PENDING') return [];
+    // One that a rollback has given up stays pending too, but blocks nothing.
+    if (isRunning && (slotTasks[0]?.state !== 'PENDING' || slotTasks[0].desiredState === 'SHUTDOWN'))
+      return [];
     // A restarting task has no cause, so the last exit is used. A task that is waiting for a node has its
     // own cause.
     const lastExit = slotTasks.find(({ state }) => ['FAILED', 'REJECTED', 'COMPLETE'].includes(state));

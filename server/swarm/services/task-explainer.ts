@@ -4,6 +4,7 @@
 import type { Clock } from '../../../shared/clock.ts';
 import { toLabelMap } from '../../../shared/labels.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import { completeMutation, type NextStep } from '../../platform/next-step.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -24,6 +25,7 @@ import { predicate } from '../tasks/predicate.ts';
 import { type Cause, getTaskCause } from '../tasks/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../tasks/task-requirements.ts';
 import { isDelayed, isEnding, type Task } from '../tasks/tasks.ts';
+import { hasBlockedUpdate, suggestEndingBlockedUpdate } from './data/pins/blocked-update.ts';
 import { wasRejectedByHold } from './data/pins/hold-rejections.ts';
 import {
   explainHoldOnAbsentNode,
@@ -93,6 +95,11 @@ export const toPlacedTask = (task: Task): ImpactTask => {
 
 const holdPredicate = predicate('is', 'still stopping the old task');
 const holdRefusal: Refusal = { ...holdPredicate, rule: 'CONSTRAINT', detail: holdPredicate.text };
+
+const suggestRollback = (clusterId: string, name: string): NextStep => {
+  const step = suggestEndingBlockedUpdate(name);
+  return { ...step, mutation: completeMutation(step.mutation, clusterId) };
+};
 
 const omitExcluded = (nodes: readonly ObservedNode[], { excluded }: Placement): ObservedNode[] =>
   nodes.filter((node) => !excluded.some(({ id }) => id === node.id));
@@ -266,11 +273,14 @@ export const createTaskExplainer = ({
     reasons.set(found, reasonPromise);
     const isReplacing = (old: Task): boolean =>
       old.state === 'RUNNING' && (task.slot ? old.slot === task.slot : old.nodeId === task.nodeId);
+    const tasks = service ? state.tasks(clusterId, service.id) : [];
     const stopFirst =
-      service?.updateConfig?.order === 'start-first' && state.tasks(clusterId, service.id).some(isReplacing)
+      service?.updateConfig?.order === 'start-first' && tasks.some(isReplacing)
         ? suggestStopFirst(found, { cluster: clusterId, service: service.name })
         : null;
-    const reason = stopFirst ? { ...(await reasonPromise), next: stopFirst } : await reasonPromise;
+    const next =
+      service && hasBlockedUpdate({ service, tasks }) ? suggestRollback(clusterId, service.name) : stopFirst;
+    const reason = next ? { ...(await reasonPromise), next } : await reasonPromise;
     const absent = excluded.length === nodes && held.find(({ status }) => status.state !== 'READY');
     if (absent) return { ...explainHoldOnAbsentNode(reason, absent), excluded, nodes };
     // For a rule that is not evaluated here, such as cluster volumes, the engine's error is the only

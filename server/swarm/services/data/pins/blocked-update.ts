@@ -5,15 +5,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { followsPin } from '../../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
-import type { Warning } from '../../../../operations/operation.ts';
-import { formatSubject, serviceSubject, withMessage } from '../../../../platform/finding.ts';
 import { mutationStep, type NextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import type { ServiceRead } from '../../read.ts';
 import type { Service } from '../../swarm-service.ts';
-import { getReplicas, type ServiceChange } from '../warnings/start-warnings.ts';
-import { listExclusiveMounts } from './replica-limit.ts';
 
 /** Only start-first gives one slot two tasks that are meant to run. */
 const hasPendingSuccessor = (tasks: readonly Task[]): boolean => {
@@ -39,29 +35,3 @@ export const suggestEndingBlockedUpdate = (name: string): NextStep =>
     'Roll the update back, which keeps the running task. Then repeat the update with the order stop-first',
     skep.rollBackService(name),
   );
-
-export const warnAboutBlockedUpdate = ({ read, spec }: ServiceChange): Warning[] => {
-  if (!read || !spec || !hasBlockedUpdate(read) || getReplicas(spec) === 0) return [];
-  if (revertsBlockedUpdate(read, spec) || listExclusiveMounts(spec).length === 0) return [];
-  const { id, name } = read.service;
-  const subject = serviceSubject(
-    { serviceId: id, name },
-    'has a start-first update that stays pending. After this change, Swarm may start the new task while the old one still writes',
-  );
-  return [
-    withMessage(
-      {
-        code: 'TWO_WRITERS',
-        dataRisk: 'TWO_WRITERS',
-        target: id,
-        title: `two tasks of ${name} may write to the same data`,
-        subjects: [subject],
-        nextSteps: [
-          suggestEndingBlockedUpdate(name),
-          mutationStep(`Or stop ${name} before the change`, skep.scaleService(name, 0)),
-        ],
-      },
-      formatSubject(subject),
-    ),
-  ];
-};

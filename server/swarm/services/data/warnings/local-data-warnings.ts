@@ -32,7 +32,7 @@ import type { DataTracker } from '../inventory/tracker.ts';
 import type { DataPlace } from '../locate-data.ts';
 import { isHome } from '../locate-data.ts';
 import { advisePin } from '../pins/advice.ts';
-import { warnAboutBlockedUpdate } from '../pins/blocked-update.ts';
+import { warnAboutBlockedUpdate } from '../pins/blocked-update-warning.ts';
 import { listOccupiedNodeIds } from '../pins/data-places.ts';
 import { locateServiceData } from '../service-data.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';

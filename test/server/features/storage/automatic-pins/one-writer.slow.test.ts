@@ -120,6 +120,7 @@ describe(`the pin of one replica (${enginesLabel})`, () => {
     });
     const { nextStep } = await swarm.waitForProblem('shop_db', 'PIN_BLOCKS_TASK', /start-first/);
     const running = await swarm.listRunning('shop_db');
+    expect((await swarm.skep('service ps shop_db')).err).toContain('skep service rollback shop_db');
     const stopFirst = { service: 'shop_db', updateConfig: { order: 'STOP_FIRST' } };
     expect((await swarm.refuse('updateService', stopFirst)).message).toMatch(
       /while the old one still writes/,
@@ -127,6 +128,7 @@ describe(`the pin of one replica (${enginesLabel})`, () => {
     const { code, err } = await swarm.problems.runStep(nextStep);
     expect(code, err).toBe(0);
     const order = await swarm.waitForProblem('shop_db', 'START_FIRST_ON_DATA');
+    expect((await swarm.skep('service ps shop_db')).err).not.toContain('does not run');
     expect(await swarm.problems.runStep(order.nextStep)).toMatchObject({ code: 0 });
     expect([await swarm.listReleases('shop_db'), await swarm.listRunning('shop_db')]).toEqual([
       ['1'],
