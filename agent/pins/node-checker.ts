@@ -5,7 +5,7 @@ import { isPinHeld } from '../../shared/service-pins.ts';
 import { hasCode } from '../commands/failure.ts';
 import { retryOnConflict } from '../engine/retry-on-conflict.ts';
 import type { PinHoldOrder } from './order.ts';
-import { isOldWriter, type PinFacts, planPin } from './plan.ts';
+import { getMaxStopMs, isOldWriter, type PinFacts, planPin } from './plan.ts';
 import { type PinnedNode, readNodeTasks, readServiceFacts, toPinnedNode } from './read.ts';
 import { type PinWriteDeps, writePins } from './write.ts';
 
@@ -33,6 +33,8 @@ export function createNodeChecker(
   /** By service name, on the monotonic clock. */
   let heldSince = new Map<string, number>();
   let stoppingSince = new Map<string, number>();
+  /** The old tasks that have outlasted their grace period during a hold. Only a user releases a pin beside one. */
+  let stuckTaskIds = new Set<string>();
   let isWatching = false;
   let pollMs = minPollMs;
   let cancelPoll = (): void => {};
@@ -74,16 +76,26 @@ export function createNodeChecker(
       new Map(names.map((name) => [name, times.get(name) ?? nowMs]));
     heldSince = retain(heldSince, pinned.state === 'ready' ? heldNames : []);
     const getFacts = await readServiceFacts(engine, nodeId, heldNames);
+    const listOldTaskIds = (name: string): string[] =>
+      getFacts(name)
+        .tasks.filter(isOldWriter)
+        .map(({ id }) => id);
+    const isOverdue = (name: string): boolean =>
+      nowMs - (heldSince.get(name) ?? nowMs) >= getMaxStopMs(getFacts(name));
+    stuckTaskIds = new Set(
+      pinned.serviceNames.flatMap((name) =>
+        listOldTaskIds(name).filter((id) => isOverdue(name) || stuckTaskIds.has(id)),
+      ),
+    );
     stoppingSince = retain(
       stoppingSince,
-      pinned.serviceNames.filter(
-        (name) => !heldNames.includes(name) && getFacts(name).tasks.some(isOldWriter),
-      ),
+      pinned.serviceNames.filter((name) => !heldNames.includes(name) && listOldTaskIds(name).length > 0),
     );
     const decisions = pinned.serviceNames.map((name) =>
       planPin({
         ...getFacts(name),
         isHeld: heldNames.includes(name),
+        isReleasedByUser: listOldTaskIds(name).some((id) => stuckTaskIds.has(id)),
         downEvidence,
         heldForMs: nowMs - (heldSince.get(name) ?? nowMs),
         stoppingForMs: nowMs - (stoppingSince.get(name) ?? nowMs),
@@ -105,6 +117,7 @@ export function createNodeChecker(
     const triggers = (['event', 'gap', 'update'] as const).filter((trigger) => remainingChecks[trigger] > 0);
     if (pinned.state === 'down' || serviceNames.length === 0) {
       heldSince.clear();
+      stuckTaskIds.clear();
       const unheld = serviceNames.filter((name) => !heldNames.includes(name));
       if (unheld.length > 0) await waitForOrchestrator();
       await write(pinned, 'hold', unheld);
@@ -146,6 +159,7 @@ export function createNodeChecker(
       if (trigger) remainingChecks[trigger] = checkCounts[trigger];
       // The node may have been Down between two checks.
       if (trigger === 'event' || trigger === 'gap') heldSince.clear();
+      if (trigger === 'event') stuckTaskIds.clear();
       pollMs = minPollMs;
       return runCheck();
     },

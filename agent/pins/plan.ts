@@ -6,6 +6,7 @@ import { slowStopGraceSeconds } from '../../shared/service-pins.ts';
 
 /** A task on the node. The states are Docker's. */
 export type PinTask = {
+  id: string;
   slot: number;
   createdAtMs: number;
   state: string;
@@ -17,6 +18,8 @@ export type PinTask = {
 
 export type PinFacts = {
   isHeld: boolean;
+  /** Someone has ended a stuck hold with docker, and its old task is still listed as running. */
+  isReleasedByUser: boolean;
   /** The tasks of the pin's service on this node. */
   tasks: readonly PinTask[];
   isUpdating: boolean;
@@ -66,11 +69,15 @@ const provesStop = (tasks: readonly PinTask[]): boolean => {
   return stopped.length > 0 && !tasks.some((task) => isUnconfirmed(task, lastStoppedAtMs));
 };
 
-const planRelease = ({ tasks, hasRemovedWriter, graceMs, heldForMs }: PinFacts): PinDecision => {
+/** Returns how long after the node's return every old task should have stopped. */
+export const getMaxStopMs = ({ tasks, graceMs }: Pick<PinFacts, 'tasks' | 'graceMs'>): number =>
+  Math.max(graceMs, ...tasks.map((task) => task.graceMs)) + stopMarginMs;
+
+const planRelease = (facts: PinFacts): PinDecision => {
+  const { tasks, hasRemovedWriter, heldForMs } = facts;
   if (tasks.some(isOldWriter)) return 'watch';
   if (provesStop(tasks)) return 'release';
-  const maxGraceMs = Math.max(graceMs, ...tasks.map((task) => task.graceMs));
-  return !hasRemovedWriter && heldForMs >= maxGraceMs + stopMarginMs ? 'release' : 'watch';
+  return !hasRemovedWriter && heldForMs >= getMaxStopMs(facts) ? 'release' : 'watch';
 };
 
 /**
@@ -87,6 +94,7 @@ const isStartingEarly = (tasks: readonly PinTask[]): boolean => {
 
 const planHold = (facts: PinFacts): PinDecision => {
   const { tasks, isUpdating, downEvidence, stoppingForMs } = facts;
+  if (facts.isReleasedByUser) return 'none';
   // A hold makes Swarm reject every current task of the service on the node. An old task that has not started never
   // will, although Swarm may still assign it.
   const started = tasks.filter(hasStarted);

@@ -15,11 +15,15 @@ export type PinnedNode = {
   serviceNames: string[];
 };
 
-export type ServiceFacts = Omit<PinFacts, 'isHeld' | 'downEvidence' | 'heldForMs' | 'stoppingForMs'>;
+export type ServiceFacts = Omit<
+  PinFacts,
+  'isHeld' | 'isReleasedByUser' | 'downEvidence' | 'heldForMs' | 'stoppingForMs'
+>;
 
 const statusSchema = z.object({ Status: z.object({ State: z.string() }) });
 
 const taskSchema = z.object({
+  ID: z.string(),
   ServiceID: z.nullish(z.string()),
   CreatedAt: z.string(),
   Slot: z.nullish(z.number()),
@@ -50,27 +54,18 @@ export const readNodeTasks = async (
   nodeId: string,
 ): Promise<(PinTask & { serviceId: string })[]> =>
   (await engine.nodeTasks(nodeId)).flatMap((raw) => {
-    const {
-      ServiceID: serviceId,
-      DesiredState: desiredState,
-      CreatedAt,
-      Slot,
-      Status,
-      Spec,
-    } = taskSchema.parse(raw);
-    const hasProcess = (Status.ContainerStatus?.PID ?? 0) > 0;
-    const graceMs = getGraceMs({ TaskTemplate: Spec });
-    return serviceId
-      ? {
-          serviceId,
-          slot: Slot ?? 0,
-          createdAtMs: Date.parse(CreatedAt),
-          state: Status.State,
-          desiredState,
-          hasProcess,
-          graceMs,
-        }
-      : [];
+    const { ID, ServiceID, CreatedAt, Slot, DesiredState, Status, Spec } = taskSchema.parse(raw);
+    if (!ServiceID) return [];
+    return {
+      id: ID,
+      serviceId: ServiceID,
+      slot: Slot ?? 0,
+      createdAtMs: Date.parse(CreatedAt),
+      state: Status.State,
+      desiredState: DesiredState,
+      hasProcess: (Status.ContainerStatus?.PID ?? 0) > 0,
+      graceMs: getGraceMs({ TaskTemplate: Spec }),
+    };
   });
 
 const findService = (services: readonly EngineService[], name: string): EngineService | undefined =>

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type PinFacts, type PinTask, planPin } from '../../agent/pins/plan.ts';
 
 const task = (state: string, desiredState: string, fields: Partial<PinTask> = {}): PinTask => ({
+  id: 'task',
   slot: 1,
   createdAtMs: 0,
   state,
@@ -14,6 +15,7 @@ const task = (state: string, desiredState: string, fields: Partial<PinTask> = {}
 const plan = (facts: Partial<PinFacts>) =>
   planPin({
     isHeld: false,
+    isReleasedByUser: false,
     tasks: [],
     isUpdating: false,
     allowsConcurrentWriters: false,
@@ -79,6 +81,11 @@ describe('a pin that is not held', () => {
     [
       'an old task that was still pending at the release',
       { tasks: [stopped, task('assigned', 'shutdown'), task('assigned', 'running')], downEvidence: 'event' },
+      'none',
+    ],
+    [
+      'a pin that a user has released',
+      { tasks: [old, task('preparing', 'running')], isReleasedByUser: true },
       'none',
     ],
     ['a slow stop within Swarm’s wait', { ...slowUpdate, stoppingForMs: 54_000 }, 'watch'],

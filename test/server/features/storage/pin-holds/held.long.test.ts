@@ -110,3 +110,18 @@ it('activates a node without waiting for the old task of a held pin, and lets a 
   allowStops();
   expect([(await update).state, outages.listOverlaps()]).toEqual(['SUCCEEDED', []]);
 });
+
+it('lets a user release a pin with docker while the old task is still listed as running', async () => {
+  const { outages, home, problems } = swarm;
+  await swarm.createOnHome('stuck');
+  await swarm.pin('stuck');
+  outages.blockStops('stuck');
+  await outages.cut(home);
+  await waitUntilHeld('stuck');
+  await outages.restore(home);
+  await problems.waitFor('PIN_HOLD_STUCK');
+  await swarm.setPinLabels(['stuck'], 'true');
+  await swarm.waitUntilOn('stuck', home);
+  expect(outages.readPinLabel('stuck', home)).toBe('true');
+  expect((await swarm.listTasks('stuck')).filter(({ Status }) => Status.State === 'rejected')).toEqual([]);
+});
