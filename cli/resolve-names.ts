@@ -147,8 +147,10 @@ export const resolveChannel = async (session: Session, name: string): Promise<Ch
     'skep notify ls',
   );
 
-/** Finds a problem by its id or the name of its subject. Notes are never sent, so they do not count. */
-/** @param preferredKind decides between several problems of one subject. */
+/**
+ * Finds a problem by its id or the name of its subject. Notes are never sent, so they do not count.
+ * @param preferredKind decides between several problems of one subject.
+ */
 export const resolveProblem = async (
   session: Session,
   name: string,

@@ -15,6 +15,7 @@ const foldedMessages = [
   'server/features/deploy/stacks/plan/plan-stack.ts',
   'server/features/deploy/undo/',
   'server/features/disaster-recovery/rebuild/',
+  'server/features/monitoring/problems/detect-overlaps.ts',
   'server/features/monitoring/problems/returning-writers.ts',
   'server/features/people/offboarding/findings.ts',
   'server/hosts/revocation-warnings.ts',

@@ -86,7 +86,7 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
   });
 
   defineOwnerTests(() => installation.swarm, {
-    pinnedServices: ['shop_db'],
+    pinnedServices: ['shop_db', 'shop_writer'],
     adopt: async () => {
       const { page } = first;
       await page.getByRole('link', { name: 'Add a host' }).click();

@@ -1,7 +1,7 @@
 // The first tasks of an owner on the reference swarm, for the command line and the console. The engines judge each one.
 import { expect, it } from 'vitest';
 import { type ReferenceSwarm, stackNames } from '../../../lab/reference/swarm.ts';
-import { addPin } from '../../../shared/service-pins.ts';
+import { addOneHostPin } from '../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { callDocker } from '../../support/docker.ts';
 import { until } from '../../support/until.ts';
@@ -67,7 +67,7 @@ export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerAct
       before.services.filter((service) => !isPinned(service)),
     );
     expect(after.services.filter(isPinned).map(({ Spec }) => Spec)).toEqual(
-      before.services.filter(isPinned).map(({ Spec }) => addPin(Spec, false)),
+      before.services.filter(isPinned).map(({ Spec }) => addOneHostPin(Spec, true)),
     );
     expect(countRuns()).toEqual({ db: 1, migrate: 1, backup: 0, cleanup: 1 });
     for (const stack of stackNames) expect(report).toContain(stack);

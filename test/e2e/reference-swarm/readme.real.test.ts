@@ -81,7 +81,7 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
 
   defineOwnerTests(() => installation.swarm, {
     adopt: () => adoptWithCli(installation, { protection: '--protect' }),
-    pinnedServices: ['shop_db'],
+    pinnedServices: ['shop_db', 'shop_writer'],
     defineAdoptionTests: () =>
       it(
         'is told of a closed 4789/udp without asking, and the printed step ends it',

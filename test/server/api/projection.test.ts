@@ -90,6 +90,7 @@ describe('the allow-list of the projection', () => {
         "PageInfo.hasPreviousPage itself",
         "PageInfo.startCursor itself",
         "PinnedHost.hostId now",
+        "PinnedHost.isHeld now",
         "PinnedHost.name now",
         "PinnedHost.nodeId now",
         "Platform.architecture itself",

@@ -160,7 +160,7 @@ const describeLastingCure = (sources: Sources, { service, recorded }: PinState):
     ((replicas ?? 0) <= 1 && !usesStartFirst(service) && hasExclusiveData(sources, service));
   const constraint = toPinConstraint(name);
   if (getStackName(service) === null)
-    return `change ${name} with skep, or add the constraint ${constraint}${isLimited ? ' and --replicas-max-per-node 1' : ''} wherever you define it`;
+    return `change ${name} with skep, or add the constraint ${constraint}${isLimited ? ' and a limit of one replica per node' : ''} wherever you define it`;
   const limit = isLimited
     ? ', and "max_replicas_per_node: 1" to deploy.placement, which needs version 3.8 of the format'
     : '';
