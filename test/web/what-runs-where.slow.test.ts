@@ -163,7 +163,7 @@ describe.skipIf(browserSkipReason)(`what runs where (SIMULATED engines)${browser
     await lab.home.powerOff();
     await legend.waitFor();
     await getCard(lab.home.hostname).getByText(/^Down/).waitFor();
-    await getChip(getCard(lab.home.hostname), 'shop_db: 1 unknown, local data, pinned').waitFor();
+    await getChip(getCard(lab.home.hostname), 'shop_db: 1 unknown, local data, pin held').waitFor();
     await getChip(page.getByRole('toolbar', { name: 'Waiting for a node' }), 'shop_db: 1 waiting').waitFor();
     expect(await findViolations(page)).toEqual([]);
     await getCard(lab.home.hostname).getByRole('link').click();

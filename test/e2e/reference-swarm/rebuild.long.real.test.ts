@@ -183,6 +183,8 @@ describe.skipIf(engines.kind !== 'real')(
       // Creating a service writes Docker's default delay into a restart policy that has none.
       expected.services.shop_backup.TaskTemplate.RestartPolicy.Delay = 5e9;
       expected.services.shop_db.TaskTemplate.Placement.Constraints.push('node.labels.skep.pin.shop_db==true');
+      expected.services.shop_db.TaskTemplate.Placement.MaxReplicas = 1;
+      expected.services.shop_db.Labels['skep.pinned.max-replicas-per-node'] = '0,one-replica';
       expected.nodes[oldDatabase.host.hostname].Labels['skep.pin.shop_db'] = 'true';
       expect(await readSwarmDefinition(manager)).toEqual(expected);
       expect(expected.networks.tools.Options).toEqual({ 'com.docker.network.driver.mtu': '1400' });

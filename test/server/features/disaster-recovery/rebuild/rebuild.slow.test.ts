@@ -328,6 +328,8 @@ describe('rebuildCluster, on simulated engines', () => {
     delete expected.nodes[manager.host.hostname];
     expected.nodes[spare.host.hostname] = before.nodes[manager.host.hostname];
     expected.services.shop_db.TaskTemplate.Placement.Constraints.push('node.labels.skep.pin.shop_db==true');
+    expected.services.shop_db.TaskTemplate.Placement.MaxReplicas = 1;
+    expected.services.shop_db.Labels['skep.pinned.max-replicas-per-node'] = '0,one-replica';
     expected.nodes[dataWorker.host.hostname].Labels['skep.pin.shop_db'] = 'true';
     // Creating a service writes Docker's default delay into a restart policy that has none.
     expected.services.shop_backup.TaskTemplate.RestartPolicy.Delay = 5e9;
