@@ -30,10 +30,12 @@ const stackFile = {
   volumes: { db_data: null },
 };
 
-export const startDataConsole = async (): Promise<DataConsole> => {
+export const startDataConsole = async (
+  agentEnv = { SKEP_AGENT_ALLOW: 'default,services:privileged' },
+): Promise<DataConsole> => {
   const fixture = await startConsoleFixture({
     hosts: 3,
-    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services:privileged' }),
+    agentEnv: () => ({ ...agentEnv }),
   });
   const { system, cluster, perform, page, goto } = fixture;
   const files = [{ name: 'stack.yml', content: JSON.stringify(stackFile) }];

@@ -1,5 +1,6 @@
 // Nodes come first in the console, and the page of a node starts with what happened to it.
 import { expect, it, onTestFinished } from 'vitest';
+import { allowWithoutHolds } from '../support/allow-without-holds.ts';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
 import { chooseProblemStep, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { startDataConsole } from '../support/data-console.ts';
@@ -58,9 +59,11 @@ it.skipIf(browserSkipReason)('has one row for a pin and one for a move, on the f
 });
 
 it.skipIf(browserSkipReason)(
-  'gives a dead node one start of its outage, and offers to pause it',
+  'gives a dead node one start of its outage, and offers to pause it if no agent holds its pins',
   async () => {
-    const { page, goto, home, faults, stop, perform, cluster, system } = await startDataConsole();
+    const { page, goto, home, faults, stop, perform, cluster, system } = await startDataConsole(
+      allowWithoutHolds('services:privileged'),
+    );
     onTestFinished(stop);
     expect(await perform('pinService', { cluster, service: 'shop_db' })).toMatchObject({ failure: null });
     await goto('/nodes');
