@@ -2,16 +2,18 @@
 // arguments. It adds what Vitest cannot do: it prepares real engines, reports those that are unavailable, and ends with
 // the line `N passed, N failed`.
 import { fileURLToPath } from 'node:url';
-import { type CliOptions, parseCLI, startVitest } from 'vitest/node';
+import { type CliOptions, parseCLI, type Reporter, startVitest } from 'vitest/node';
 import { findRealEngineBlocker } from '../lab/engines/can-run.ts';
 import { getLabFolder } from '../lab/engines/lab.ts';
 import { removeAbandonedLabs } from '../lab/engines/lab-claims.ts';
 import { getRootVersion, isEngineVersion, prepareEngine } from '../lab/engines/packages.ts';
+import { planAffectedRun } from './affected/plan-run.ts';
 import { createFailureReporter, failureMark } from './failure-reporter.ts';
 import { suiteDescriptions, suiteProjects } from './suites.config.ts';
 import { browserSkipReason } from './support/browser.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const suitesConfig = 'test/suites.config.ts';
 const isCI = process.env.CI === 'true';
 const totals = { passed: 0, failed: 0, skipped: 0 };
 
@@ -19,8 +21,12 @@ const log = (line: string): void => console.log(`test: ${line}`);
 const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Runs Vitest and adds its results to the totals. */
-const runVitest = async (filters: string[], options: CliOptions): Promise<void> => {
-  const reporters = ['default', createFailureReporter()];
+const runVitest = async (
+  filters: string[],
+  options: CliOptions,
+  ...extraReporters: Reporter[]
+): Promise<void> => {
+  const reporters = ['default', ...extraReporters, createFailureReporter()];
   const vitest = await startVitest('test', filters, { root, reporters, ...options, watch: false });
   const states = vitest.state.getTestModules().flatMap((file) => {
     const tests = [...file.children.allTests()].map((test) => test.result().state);
@@ -73,6 +79,14 @@ const runTargets = async (
     console.log(isCI ? `${failureMark}${name}: FAILED. ${reason}` : `test: ${name}: SKIPPED. ${reason}`);
 };
 
+const runAffected = async (options: CliOptions): Promise<void> => {
+  const { files, sequence, reporter } = planAffectedRun(root, log);
+  if (files.length === 0) return;
+  // A file that the deadline has left out has no tests.
+  const suite = { config: suitesConfig, project: ['affected:simulated'], passWithNoTests: true };
+  await runVitest(files, { ...options, ...suite, sequence }, reporter);
+};
+
 const formatOption = (name: string, description: string): string => `  --${name.padEnd(12)} ${description}`;
 const usage = [
   'Usage: npm test -- [SUITE…] [--postgres] [FILE…] [Vitest options]',
@@ -98,13 +112,18 @@ const main = async (allArgs: readonly string[]): Promise<void> => {
   const suites = args.length === 0 ? ['--quick'] : args.filter(isSuite);
   const projects = suiteProjects.filter(({ name }) => suites.includes(`--${name.split(':')[0]}`));
   const { filter, options } = parseCLI(['vitest', 'run', ...args.filter((arg) => !isSuite(arg))]);
+  if (suites.includes('--affected')) {
+    if (suites.length > 1 || filter.length > 0)
+      throw new Error('--affected takes no other suite and no file');
+    return runAffected(options);
+  }
   if (projects.length > 0)
     return runTargets(projects, (project, overrides) =>
       runVitest(filter, {
         testNamePattern: projects[0]?.testNamePattern,
         ...options,
         ...overrides,
-        config: 'test/suites.config.ts',
+        config: suitesConfig,
         project,
       }),
     );

@@ -67,12 +67,6 @@ const getFileRank = ({ moduleId }: TestSpecification): number => {
 
 /** Keeps the files of a project together, because a worker is reused only within a project. */
 export class LongestFirstSequencer extends BaseSequencer {
-  /** Only long files are divided, so that CI can run a shard of them in the same pool as all slow files. */
-  override async shard(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isLong = ({ moduleId }: TestSpecification): boolean => moduleId.includes('.long.');
-    return [...(await super.shard(files.filter(isLong))), ...files.filter((file) => !isLong(file))];
-  }
-
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const getProjectRank = ({ project }: TestSpecification): number => this.ctx.projects.indexOf(project);
     return (await super.sort(files)).sort(

@@ -14,6 +14,7 @@ export type SuiteProject = {
   exclude?: string[];
   env?: Record<string, string>;
   maxWorkers?: number;
+  runner?: string;
   /** Vitest applies it to a whole run, so the project must be the only one of its suite. */
   testNamePattern?: string;
 };
@@ -87,7 +88,8 @@ export const suiteDescriptions: Readonly<Record<string, string>> = {
   slow: 'the .slow files and the contract tests, on simulated engines; part of CI',
   real: 'the .real files, on the oldest and newest engine; part of CI',
   promises: 'the first test of each promise whose file is long; part of CI',
-  long: 'the .long files, on simulated engines; CI runs one of 40 shards, such as --shard=3/40',
+  long: 'the .long files, on simulated engines',
+  affected: 'the .long files that concern your change; part of CI, as far as its time allows',
   'long-real': 'the .long.real files, on the oldest engine; weekly',
   mesh: 'reboots three managers behind HAProxy, in qemu; weekly',
   faults: 'breaks the ports, disks, engines and more of the reference swarm, one at a time; weekly',
@@ -131,6 +133,13 @@ export const suiteProjects: readonly SuiteProject[] = [
       'test/server/platform/database.test.ts',
     ],
     env: { SKEP_TEST_DATABASE: 'postgres' },
+  },
+
+  {
+    name: 'affected:simulated',
+    engines: 'simulated',
+    include: [longFiles],
+    runner: 'test/affected/deadline-runner.ts',
   },
 
   {

@@ -14,6 +14,11 @@ concurrency:
 
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        # Without arguments, the script runs only the long tests that concern the change and fit into its time.
+        arguments: ['', --long --shard=1/4, --long --shard=2/4, --long --shard=3/4, --long --shard=4/4]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests need Debian's Chromium package, and the privileges to run Docker Engines in their own namespaces.
@@ -28,7 +33,9 @@ jobs:
           fetch-depth: 0
       - name: Trust the checkout, which belongs to another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.arguments }}
+        env:
+          SKEP_TEST_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
 
   macos:
     runs-on: macos-15

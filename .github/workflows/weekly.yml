@@ -28,7 +28,6 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - bash .ci/run --long
           - bash .ci/run --long-real --shard=1/4
           - bash .ci/run --long-real --shard=2/4
           - bash .ci/run --long-real --shard=3/4
