@@ -46,6 +46,7 @@ import {
 import { detectClusterProblems } from './detect-clusters.ts';
 import { detectContainerProblems } from './detect-containers.ts';
 import { detectDataProblems } from './detect-data.ts';
+import { addDataBackupFindings } from './detect-data-backups.ts';
 import { type DeliveryTarget, detectFailingDeliveries } from './detect-deliveries.ts';
 import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
 import { detectEngineFaults } from './detect-engine-faults.ts';
@@ -306,7 +307,7 @@ export const createFindingCollector = (
       now,
     );
     const current = await refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));
-    return [...current, ...detectOverlaps(sources, current)];
+    return [...addDataBackupFindings(sources, current), ...detectOverlaps(sources, current)];
   };
 
   /** Whether the agent has yet to report what shows if this problem of its host has ended. */
@@ -357,6 +358,8 @@ export const createFindingCollector = (
       );
     if (kind === 'PINS_NOT_HELD')
       return cluster.readError !== null || state.readAt(cluster.id).services === null;
+    if (kind === 'NO_DATA_BACKUP')
+      return cluster.readError !== null || state.readAt(cluster.id).tasks === null;
     if (kind === 'DATA_UNPROTECTED' && cluster.readError) return !protectsData(cluster);
     const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
     if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;

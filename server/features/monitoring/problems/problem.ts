@@ -35,6 +35,8 @@ export const problemKinds = {
     'A task runs on another node than the one with its local volume or bind mount, or without its shared volume.',
   DATA_UNPROTECTED: 'A cluster has local data, and only warns about changes that put it at risk.',
   UNPINNED_DATA: 'A protected cluster has a service with local data and no pin.',
+  NO_DATA_BACKUP: 'Pinned services have no label `skep.backup` that says what backs up their data.',
+  DATA_BACKUP_STOPPED: 'The service that the label `skep.backup` names has 0 replicas, or does not exist.',
   STALE_DATA: 'A task runs on the outdated copy of its data that a move left behind.',
   TWO_WRITERS:
     'Several tasks write to the same data: an old task beside its successor, replicas that share protected data, or replicas that had a volume each until a node was decommissioned.',

@@ -38,7 +38,7 @@ export const toStackExplanation = (
   };
 };
 
-const askOperatorStep = nextStep('Ask an operator of the cluster');
+export const askOperatorStep = nextStep('Ask an operator of the cluster');
 export const unknownExplanation: Explanation = { cause: 'the cause is not known yet', next: askOperatorStep };
 
 /** A team also learns that its cluster is down, because an empty list would say that all is well. */
