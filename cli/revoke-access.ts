@@ -1,7 +1,7 @@
 // `--revoke-access`: shows what a user or key leaves behind, asks, and then revokes it.
 import type { Command } from 'commander';
 import { notFoundError, usageError } from './cli-error.ts';
-import type { ExitStatus } from './exit-codes.ts';
+import { type ExitStatus, exitStatusFromOperation } from './exit-codes.ts';
 import {
   RemainingAccessDocument,
   type RemainingAccessQuery,
@@ -28,7 +28,7 @@ type RemainingAccess = NonNullable<RemainingAccessQuery['remainingAccess']>;
 type Item = RemainingAccess['items'][number];
 
 /** A change of the account that belongs to the same command. */
-type AccountChange = (accountId: string) => Promise<ExitStatus>;
+type AccountChange = (accountId: string, isAfterRevocation: boolean) => Promise<ExitStatus>;
 
 const kindLabels: Readonly<Record<string, string>> = {
   API_KEY: 'API key',
@@ -81,11 +81,18 @@ export const createAccountChange =
     toInput: (accountId: string) => Omit<Input, keyof CommonInput>,
     options: ActionOptions,
   ): AccountChange =>
-  async (accountId) => {
+  async (accountId, isAfterRevocation) => {
     const result = await performAction(session, document, toInput(accountId), options, {
       reviewed: new Set(),
     });
-    return reportResult(session, { ...result, operation: { ...result.operation, warnings: [] } });
+    // The one JSON document is that of the revocation, or of a failure that prevents it.
+    const omitsJson =
+      session.format === 'json' &&
+      (isAfterRevocation || exitStatusFromOperation(result.operation) === 'succeeded');
+    return reportResult(omitsJson ? { ...session, out: () => undefined } : session, {
+      ...result,
+      operation: { ...result.operation, warnings: [] },
+    });
   };
 
 /** @param reference the id of a key, or the name or id of a user. */
@@ -124,8 +131,8 @@ export const runRevokeAccess = async (
     return reportResult(session, result, () => [holder.name]);
   };
   return runInSequence(session, options, [
-    ...(before ? [() => before(holder.actorId)] : []),
+    ...(before ? [() => before(holder.actorId, false)] : []),
     revoke,
-    ...(after && hasAccount ? [() => after(holder.actorId)] : []),
+    ...(after && hasAccount ? [() => after(holder.actorId, true)] : []),
   ]);
 };

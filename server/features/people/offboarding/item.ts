@@ -25,6 +25,7 @@ export const accessKinds = [
   'GIT_SOURCE',
   'APPROVAL',
   'SILENCE',
+  'HOST',
 ] as const;
 
 export type AccessItem = {

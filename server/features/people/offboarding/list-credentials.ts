@@ -7,7 +7,7 @@ import type { Actor } from '../../../audit/actor.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { AccessItem, AccessSearch, OffboardingDeps } from './item.ts';
-import { readLastActions } from './recorded-actions.ts';
+import { readLastActions, readUsedInvitations } from './recorded-actions.ts';
 
 const describeRights = (
   { principals }: OffboardingDeps,
@@ -61,16 +61,29 @@ const toSuspectKey = (
   deps: OffboardingDeps,
   caller: Actor,
   { id, name, grants, lastUsedAt }: ApiKey,
-  creator: string,
+  detail: string,
 ): AccessItem => ({
   kind: 'API_KEY',
   id,
   name,
-  detail: `is an API key of ${creator}`,
+  detail,
   lastUsedAt,
   ...describeRights(deps, caller, grants),
   nextStep: nextStep('If you do not know who uses it, revoke it', skep.revokeKey(id)),
 });
+
+/** The holder may know the secret of a colleague's key, and have given that key more permissions. */
+export const listChangedKeys = async (
+  deps: OffboardingDeps,
+  { caller, creators }: AccessSearch,
+): Promise<AccessItem[]> => {
+  const changes = await readLastActions(deps.db, ['updateApiKey'], creators);
+  return deps.apiKeys.list().flatMap((key) => {
+    const editor = creators.get(changes.get(key.id)?.actorId ?? '');
+    if (!editor || creators.has(key.id) || !deps.apiKeys.isValid(key.id)) return [];
+    return toSuspectKey(deps, caller, key, `is an API key whose grants ${editor.name} changed`);
+  });
+};
 
 /** What a colleague has created is their own, so it is only named, and only if the holder could sign in as them. */
 export const listAccounts = async (
@@ -78,23 +91,29 @@ export const listAccounts = async (
   { caller, creators }: AccessSearch,
 ): Promise<AccessItem[]> => {
   const passwordChanges = await readLastActions(deps.db, ['createAccount', 'setPassword'], creators);
+  // The issuer of an invitation can use its link too.
+  const invitations = await readUsedInvitations(deps.db, creators);
   return deps.accounts.list().flatMap((account): AccessItem | AccessItem[] => {
     const { id, name, grants, createdById, passwordSetAt } = account;
     if (account.disabledAt || !account.hasPassword || creators.has(id)) return [];
     const item = { kind: 'ACCOUNT', id, name, ...describeRights(deps, caller, grants) } as const;
-    const change = passwordChanges.get(id);
-    if (change && change.at >= passwordSetAt) {
-      const detail = `an account whose password ${creators.get(change.actorId)?.name} set`;
+    const creator = creators.get(createdById ?? '');
+    const invitation = creator ? undefined : invitations.get(id);
+    const change = [passwordChanges.get(id), invitation].find(
+      (action) => action && action.at >= passwordSetAt,
+    );
+    if (change) {
+      const author = creators.get(change.actorId)?.name;
+      const detail = `an account whose password ${change === invitation ? `was set with an invitation from ${author}` : `${author} set`}`;
       const step = nextStep('Set a new password', skep.setPassword(name));
       const keys = deps.apiKeys.list().filter((key) => key.createdById === id && key.createdAt >= change.at);
       return [
         { ...item, detail: `is ${detail}`, nextStep: step },
         ...keys
           .filter((key) => deps.apiKeys.isValid(key.id))
-          .map((key) => toSuspectKey(deps, caller, key, `${name}, ${detail}`)),
+          .map((key) => toSuspectKey(deps, caller, key, `is an API key of ${name}, ${detail}`)),
       ];
     }
-    const creator = creators.get(createdById ?? '');
     if (!creator || id === caller.id) return [];
     return {
       ...item,

@@ -1,6 +1,7 @@
 // Lists what a user or key has set up, and what keeps acting without them: receivers, git, approvals and silences.
 import { wholeCluster } from '../../../../shared/grants.ts';
 import { isWithinScope } from '../../../access/grants.ts';
+import { qualifyKeyName } from '../../../access/key-names.ts';
 import { nameCluster, nextStep, type SkepCommand } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { AccessItem, AccessSearch, OffboardingDeps } from './item.ts';
@@ -59,7 +60,7 @@ export const listClusterSettings = (
   { caller, creators }: AccessSearch,
   describeAuthor: DescribeAuthor,
 ): AccessItem[] => {
-  const names = new Set([...creators.values()].map(({ name }) => name));
+  const names = new Set([...creators.values()].flatMap((creator) => [creator.name, qualifyKeyName(creator)]));
   const inCluster = (clusterId: string | null, text: string, command: SkepCommand) => ({
     clusters: clusterId === null ? null : [clusterId],
     isVisible: deps.principals.authorize(caller, 'cluster:read', wholeCluster(clusterId)),

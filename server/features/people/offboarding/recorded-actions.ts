@@ -22,6 +22,24 @@ export const readLastActions = async (
   );
 };
 
+/** Returns, by the id of its account, the last invitation from one of the actors that was used to set a password. */
+export const readUsedInvitations = async (
+  db: Database,
+  actors: ReadonlyMap<string, unknown>,
+): Promise<Map<string, RecordedAction>> => {
+  const rows = await db.read.auditRecord.findMany({
+    where: { action: 'acceptInvitation', phase: 'OBSERVED' },
+    orderBy: { seq: 'asc' },
+    select: { actorId: true, at: true, inputJson: true },
+  });
+  return new Map(
+    rows.flatMap(({ actorId: accountId, at, inputJson }) => {
+      const actorId: string = JSON.parse(inputJson ?? '{}').issuedBy?.id ?? '';
+      return actors.has(actorId) ? [[accountId, { actorId, at }]] : [];
+    }),
+  );
+};
+
 /** Returns the time before which the records are in sealed files, or null if none are. */
 export const readSealedUntil = async (db: Database): Promise<Date | null> => {
   const oldest = await db.read.auditRecord.findFirst({

@@ -2,7 +2,14 @@
 import type { Actor } from '../../../audit/actor.ts';
 import type { Holder } from './holder.ts';
 import type { AccessItem, OffboardingDeps } from './item.ts';
-import { listAccounts, listEnrolments, listInvitations, listKeys } from './list-credentials.ts';
+import {
+  listAccounts,
+  listChangedKeys,
+  listEnrolments,
+  listInvitations,
+  listKeys,
+} from './list-credentials.ts';
+import { listHosts } from './list-hosts.ts';
 import { listClusterSettings, listReceivers, readAuthors } from './list-integrations.ts';
 import { listSecrets } from './list-secrets.ts';
 
@@ -24,13 +31,18 @@ export const listRemainingAccess = async (
 ): Promise<AccessItem[]> => {
   const search = { caller, creators: collectCreators(deps, holder) };
   const describeAuthor = await readAuthors(deps, search);
-  return [
+  const items = [
     ...listKeys(deps, search),
     ...listInvitations(deps, search),
     ...(await listEnrolments(deps, search)),
     ...(await listSecrets(deps, search)),
     ...(await listAccounts(deps, search)),
+    ...(await listChangedKeys(deps, search)),
     ...listReceivers(deps, search, describeAuthor),
     ...listClusterSettings(deps, search, describeAuthor),
+    ...(await listHosts(deps, search)),
   ];
+  // A key can be suspect for two reasons.
+  const listed = new Set<string>();
+  return items.filter(({ kind, id }) => !listed.has(`${kind} ${id}`) && listed.add(`${kind} ${id}`));
 };

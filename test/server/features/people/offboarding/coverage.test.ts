@@ -8,7 +8,7 @@ const kindsByColumn: Record<string, string[]> = {
   'ApiKey.createdById': ['API_KEY'],
   'Account.createdById': ['ACCOUNT'],
   'Account.invitationIssuerJson': ['INVITATION'],
-  'Enrolment.createdById': ['ENROLMENT'],
+  'Enrolment.createdById': ['ENROLMENT', 'HOST'],
   'Webhook.createdById': ['WEBHOOK', 'NOTIFICATION_CHANNEL'],
   'Repository.createdById': ['REPOSITORY'],
   'GitSource.followedBy': ['GIT_SOURCE'],

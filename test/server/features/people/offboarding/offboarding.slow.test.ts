@@ -273,6 +273,34 @@ it('names a webhook that they changed, and the keys of an account that they coul
   expect(await listRemaining(key.id)).toEqual(['ACCOUNT puppet', 'API_KEY string', 'WEBHOOK shared']);
 });
 
+it('names an account that they invited again, a key that they changed, and a host that they added', async () => {
+  const key = await createKey(server, perform, 'inviter');
+  await perform('createAccount', { name: 'fred', password, role: 'VIEWER' });
+  const { link } = (await key.perform('inviteAccount', { name: 'fred' })).payload;
+  expect((await sendInvitation(server, readInvitation(link), `${password} 4`)).status).toBe(200);
+  const widened = await createKey(server, perform, 'widened', { role: 'VIEWER' });
+  await key.perform('updateApiKey', { id: widened.id, grants: [{ role: 'ADMIN' }] });
+  const { secret } = (await key.perform('createEnrolment', { name: 'planted-host' })).payload;
+  await enrolFakeAgent(server.agentUrl, createAgentKey(), secret, { engineId: null });
+  expect(await listRemaining(key.id)).toEqual(['ACCOUNT fred', 'API_KEY widened', 'HOST planted-host']);
+
+  for (const { nextStep } of (await readRemaining(key.id)).items) {
+    const { code, err } = await skep(nextStep.command.replace('skep ', ''), { input: `${password} 5` });
+    expect(code, `${nextStep.command}: ${err}`).toBe(0);
+  }
+  expect(await listRemaining(key.id)).toEqual([]);
+  expect((await skep('host forget planted-host')).code).toBe(0);
+});
+
+it('prints one JSON document, also if it changes the account', async () => {
+  await perform('createAccount', { name: 'gina', password, role: 'ADMIN' });
+  for (const command of ['update gina --role viewer', 'rm gina']) {
+    const { out } = await skep(`account ${command} --revoke-access --format json`);
+    expect(JSON.parse(out)).toMatchObject({ action: 'revokeAccess', state: 'SUCCEEDED' });
+  }
+  expect((await skep('account ls -q')).out).not.toContain('gina');
+});
+
 it('finishes after the server was killed between two steps', async () => {
   const parent = await createKey(server, perform, 'interrupted');
   const keys = [
