@@ -9,12 +9,14 @@ export const joinRolePermissions: Readonly<Record<'WORKER' | 'MANAGER', readonly
 
 export const followPermissions = ['repository:write', 'service:write'] as const;
 
+/** A next step does not know the role of its node, so it assumes a manager. */
 export const listDecommissionPermissions = (input: {
+  hasOnlyWorkers?: boolean;
   forget?: boolean;
   moveData?: boolean;
 }): Permission[] => [
   'node:availability',
-  'node:demote',
+  ...(input.hasOnlyWorkers ? [] : (['node:demote'] as const)),
   'host:leave',
   ...(input.forget ? (['host:update'] as const) : []),
   ...(input.moveData ? (['volume:move'] as const) : []),

@@ -39,6 +39,7 @@ import { requireReplacements } from './require-replacements.ts';
 import { retireHost } from './retire-host.ts';
 import { revertDrain } from './revert-drain.ts';
 import {
+  assertMayDemote,
   assertRemovable,
   type DecommissionDeps,
   getRemovalMode,
@@ -154,10 +155,11 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
 
   const demote = async (
     run: Run,
-    { clusterId }: Plan,
+    plan: Plan,
     { id, hostname }: NodeObservation,
     isCutOff: boolean,
   ): Promise<void> => {
+    const { clusterId } = plan;
     const state = await change.readForChange(clusterId);
     const [node] = requireNodes(state, [id]);
     if (!node || (node.role === 'WORKER' && node.managerStatus === null)) {
@@ -169,6 +171,7 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
       run.skip('demote', id, `${hostname} is not in the raft group`);
       return;
     }
+    assertMayDemote(deps, plan, run.operation, node);
     await run.step('demote', id, () => demoteToLeave(deps, run, clusterId, id, id, isCutOff));
   };
 
@@ -267,8 +270,13 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
         () => [],
         { isRemoval: true },
       );
-      const missing = listDecommissionPermissions({ forget, moveData }).filter(
-        (permission) => !deps.authorize(requester.actor, permission, wholeCluster(resolved.clusterId)),
+      const hasPermission = (permission: string): boolean =>
+        deps.authorize(requester.actor, permission, wholeCluster(resolved.clusterId));
+      const hasOnlyWorkers = resolved.plan.nodeIds.every(
+        (id) => deps.clusters.findByNode(id)?.nodes.get(id)?.role === 'WORKER',
+      );
+      const missing = listDecommissionPermissions({ forget, moveData, hasOnlyWorkers }).filter(
+        (permission) => !hasPermission(permission),
       );
       if (missing.length > 0)
         throw needsPermission(
@@ -288,7 +296,7 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
       );
       return {
         ...resolved,
-        plan: { ...resolved.plan, hostIds },
+        plan: { ...resolved.plan, hostIds, mayDemote: hasPermission('node:demote') },
         locks: moveData
           ? resolved.plan.nodeIds.map(toNodeLock)
           : listLocks(resolved.plan, listMembers(resolved.plan)),

@@ -1,5 +1,7 @@
 // Validates a decommission, and decides which of its steps apply to each node.
+import { wholeCluster } from '../../../shared/grants.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Guard, Operation, Warning } from '../../operations/operation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { withMessage } from '../../platform/finding.ts';
@@ -29,6 +31,8 @@ export type DecommissionPlan = DrainPlan & {
   /** The host of each node. This and the following fields are absent in the plans of 0.3.0 and earlier. */
   hostIds?: Record<string, string>;
   forget?: boolean;
+  /** Whether the caller has `node:demote`. Plans of 0.6.0 and earlier lack it, because they required that. */
+  mayDemote?: boolean;
   /** Present if the data is taken along. */
   leaveData?: string[];
   replaceConstraints?: boolean;
@@ -70,6 +74,18 @@ export const assertRemovable = (deps: DecommissionDeps, node: NodeObservation, f
     );
 };
 
+/** @throws Failure FORBIDDEN if a worker has become a manager since the request. */
+export const assertMayDemote = (
+  deps: DecommissionDeps,
+  { clusterId, mayDemote = true }: DecommissionPlan,
+  { actor }: Operation,
+  { role, hostname }: NodeObservation,
+): void => {
+  if (mayDemote || role !== 'MANAGER') return;
+  const subject = `${hostname} is a manager now, so its decommission`;
+  throw needsPermission(deps, actor, wholeCluster(clusterId), subject, 'node:demote');
+};
+
 /** @param dataMover null if no data has to move, also because it has moved already. */
 export const validateDecommission = async (
   deps: DecommissionDeps,
@@ -82,7 +98,10 @@ export const validateDecommission = async (
   const targets = requireNodes(state, plan.nodeIds);
   const selectTargets = (...modes: RemovalMode[]): NodeObservation[] =>
     targets.filter((node) => modes.includes(getRemovalMode(deps, node)));
-  for (const node of targets) assertRemovable(deps, node, plan.force);
+  for (const node of targets) {
+    assertMayDemote(deps, plan, operation, node);
+    assertRemovable(deps, node, plan.force);
+  }
   const roles = await validateDemotion(deps, clusterId, state.nodes, targets);
   plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
   plan.leaving = selectTargets('LEAVES', 'CUT_OFF').flatMap(

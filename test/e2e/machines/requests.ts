@@ -201,7 +201,7 @@ export const toDecommissionRequest = (
     permissions: [
       'node:remove',
       'node:availability',
-      'node:demote',
+      ...when<Permission>(node.role === 'MANAGER', 'node:demote'),
       'host:leave',
       ...when<Permission>(forget, 'host:update'),
     ],

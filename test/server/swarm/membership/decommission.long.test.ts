@@ -5,7 +5,7 @@ import type { LabHost } from '../../../../lab/host.ts';
 import { findCommandsStartedTwice } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
 import { findAuditFaults, readExternalChanges } from '../../../support/audit-log.ts';
-import { listNodes } from '../../../support/docker.ts';
+import { changeNode, listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import {
   readOperation,
@@ -98,7 +98,9 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       permissions: ['node:remove', 'node:availability', 'host:leave'],
     });
     const remover = createPerform(system.server.url, payload.key);
-    const refused = await remover('decommissionNodes', { cluster, nodes: [worker] });
+    const preview = await remover('decommissionNodes', { cluster, nodes: [worker], dryRun: true });
+    expect(preview).toMatchObject({ state: 'SUCCEEDED' });
+    const refused = await remover('decommissionNodes', { cluster, nodes: [worker, await idOf(member(0))] });
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'FORBIDDEN' } });
     expect(refused.failure.message).toContain('node:demote');
     expect(await listed(worker)).toBe(true);
@@ -399,5 +401,32 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     const external = await readExternalChanges(system.graphql);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);
+  });
+
+  it('does not demote a node that docker promotes meanwhile, if the caller may not', async () => {
+    const id = await join(member(4));
+    const permissions = ['node:remove', 'node:availability', 'host:leave'];
+    const { key } = (await perform('createApiKey', { name: 'scaler', role: 'VIEWER', permissions })).payload;
+    const template = { Placement: { Constraints: [`node.id == ${id}`] } };
+    await createService(manager, { name: 'slow', command: ignoreSigtermCommand, template });
+    await until(async () => (await listRunningTasks(manager, id)).length === 1, 'a task runs there');
+    const operation = await system.whileHolding('taskShutdown', async () => {
+      const started = await startOperation(system.as(key), 'decommissionNodes', { cluster, nodes: [id] });
+      await until(
+        async () =>
+          (await readOperation(system.graphql, started.id)).steps.some(
+            ({ name }: any) => name === 'await empty',
+          ),
+        'it waits for its tasks',
+      );
+      await changeNode(manager, id, () => ({ Role: 'manager' }));
+      await removeServices(manager);
+      return started.id;
+    });
+    expect((await waitForOperation(system.graphql, operation)).failure).toMatchObject({
+      code: 'FORBIDDEN',
+      message: expect.stringContaining('is a manager now'),
+    });
+    expect((await listNodes(manager)).find(({ ID }) => ID === id)?.Spec.Role).toBe('manager');
   });
 });

@@ -274,7 +274,7 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
   });
 
   it('forgets a host with its decommission, with both permissions, but not one that has joined again', async () => {
-    const permissions = ['node:remove', 'node:availability', 'node:demote', 'host:leave'];
+    const permissions = ['node:remove', 'node:availability', 'host:leave'];
     const { payload } = await succeed('createApiKey', { name: 'remover', role: 'VIEWER', permissions });
     const refused = await createPerform(system.server.url, payload.key)('decommissionNodes', {
       nodes: [await readNodeId(sold)],
