@@ -1,5 +1,6 @@
 // Sends a mutation, waits for its operation to finish and reports the result.
 import { randomUUID } from 'node:crypto';
+import { formatTime } from '../shared/format-time.ts';
 import { isFinal } from '../shared/operation-states.ts';
 import { hasControlCharacters, toSingleLine } from '../shared/printable.ts';
 import { sh } from '../shared/shell-quote.ts';
@@ -130,6 +131,7 @@ export const performAction = async <Input extends CommonInput, Payload extends M
   );
 
   const progress = createProgressReporter(session, printedWarnings);
+  let wasRepeated = false;
   let latest: OperationFieldsFragment | null = null;
   const interrupted = new Promise<'interrupted'>((resolve) => {
     if (session.signal.aborted) resolve('interrupted');
@@ -162,6 +164,7 @@ export const performAction = async <Input extends CommonInput, Payload extends M
       // Retry only if the server accepted the operation: after a restart, it finds the operation by its
       // idempotency key.
       if (latest === null || !isServerUnreachable(error)) throw error;
+      wasRepeated = true;
       return retryUntilReachable(error);
     });
     const payload = await Promise.race([first, interrupted]);
@@ -171,6 +174,10 @@ export const performAction = async <Input extends CommonInput, Payload extends M
       throw await createInterruptedError(latest ?? (await fetchOperation().catch(() => null)));
     }
     latest = getOperation(payload);
+    if (latest.isReplay && options.idempotencyKey !== undefined && !wasRepeated)
+      session.err(
+        `Warning: this idempotency key was already used at ${formatTime(latest.startedAt)}. The result is that of the earlier request, and nothing was started now.`,
+      );
     if (options.wait === false && session.quiet && session.format !== 'json' && !isFinal(latest.state))
       session.out(latest.id);
     const remainingMs = limitMs - (Date.now() - startedAt);

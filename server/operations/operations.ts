@@ -44,9 +44,9 @@ import { validateDryRun } from './validation.ts';
  * The response to a mutation: the current state of the operation, and a secret that is returned only this
  * once.
  */
-export type OperationResponse = { operation: Operation; secret: unknown };
+export type OperationResponse = { operation: Operation; secret: unknown; isReplay: boolean };
 
-type Submitted = { operation: Operation; secret: Promise<unknown> | null };
+type Submitted = { operation: Operation; secret: Promise<unknown> | null; isReplay?: true };
 
 export type Operations = ReturnType<typeof createOperations>;
 
@@ -271,7 +271,7 @@ export const createOperations = ({
     } catch (error) {
       const other = await findByIdempotencyKey(operation);
       if (!other) throw error;
-      return { operation: other, secret: null };
+      return { operation: other, secret: null, isReplay: true };
     }
   };
 
@@ -309,7 +309,7 @@ export const createOperations = ({
     const waitMs = common.waitSeconds * 1_000;
     const submitOnce = async (): Promise<Submitted> => {
       const existing = await findByIdempotencyKey(operation, redactedInput, waitMs);
-      if (existing) return { operation: existing, secret: null };
+      if (existing) return { operation: existing, secret: null, isReplay: true };
       const resolved = await resolve(action, actionInput, requester, operation);
       if (resolved && action.isReachable) await waitForAgents(operation);
       const transient = resolved?.transient ?? {};
@@ -343,9 +343,14 @@ export const createOperations = ({
       references: Record<string, unknown> = {},
     ): Promise<OperationResponse> =>
       failIfDatabaseStalls(auditDeps.db, async () => {
-        const { operation, secret, waitMs } = await submit(requester, name, input, references);
+        const {
+          operation,
+          secret,
+          waitMs,
+          isReplay = false,
+        } = await submit(requester, name, input, references);
         const settled = await runner.waitUntilSettled(operation, waitMs);
-        return { operation: settled, secret: isFinal(settled.state) ? await secret : null };
+        return { operation: settled, secret: isFinal(settled.state) ? await secret : null, isReplay };
       }),
     /**
      * Ends an open operation early.

@@ -36,7 +36,7 @@ const defineActionInput = (name: string, fields: (t: InputFields) => InputFieldM
       }),
       idempotencyKey: t.string({
         description:
-          'Makes retries safe: for 24 hours, the same key returns the same operation, without secrets. A retryable refusal releases the key. Per actor and mutation. Not with dryRun.',
+          'Makes retries safe: for 24 hours, the same key returns the same operation, with `isReplay` and without secrets. A retryable refusal releases the key. Per actor and mutation. Not with dryRun.',
       }),
       requireSuccess: t.boolean({
         description:
@@ -82,14 +82,14 @@ const addMutation = <Response>(
       resolve: async (_, args: MutationArgs, context: Context) => {
         const { operations, requester, session } = context;
         const { requireSuccess, ...input } = args.input;
-        const { operation, secret } = await operations.perform(
+        const { operation, secret, isReplay } = await operations.perform(
           session === null ? requester : { ...requester, sessionId: session },
           name,
           input,
           args.references,
         );
         if (requireSuccess) assertSucceeded(context, operation);
-        return toResponse({ operation: asOwnResponse(operation), secret });
+        return toResponse({ operation: asOwnResponse(operation, isReplay), secret });
       },
     }),
   );

@@ -130,12 +130,12 @@ const ProgressRef = builder.objectRef<Progress>('Progress').implement({
   }),
 });
 
-const ownResponses = new WeakSet<Operation>();
+const ownResponses = new WeakMap<Operation, { isReplay: boolean }>();
 
 /** The response to a mutation keeps messages that quote the caller's own input, such as the name of an unset variable. */
-export const asOwnResponse = (operation: Operation): Operation => {
+export const asOwnResponse = (operation: Operation, isReplay: boolean): Operation => {
   const response = { ...operation };
-  ownResponses.add(response);
+  ownResponses.set(response, { isReplay });
   return response;
 };
 
@@ -159,6 +159,11 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
     action: t.exposeString('action', { description: 'Name of the mutation.' }),
     state: t.expose('state', { type: OperationStateEnum }),
     dryRun: t.exposeBoolean('dryRun', { description: 'Only checked: nothing was changed or recorded.' }),
+    isReplay: t.boolean({
+      description:
+        'An earlier request with the same `idempotencyKey` started this operation, so this request changed nothing, and the result may be outdated. True only in the response to a mutation.',
+      resolve: (operation) => ownResponses.get(operation)?.isReplay === true,
+    }),
     unchanged: t.boolean({
       description:
         'It succeeded without a change, because all targets were already as requested. A dry run predicts this. Reported by initCluster, adoptCluster, renameCluster, updateCluster, joinHosts, leaveSwarm, promoteNodes, demoteNodes, updateNodeLabels, setNodeAvailability, drainNodes and moveService; false for other mutations.',
