@@ -82,6 +82,11 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
         targets: [{ kind: 'API_KEY', id, name: input.name }],
       };
     },
+    validate: async ({ id, name }, { actor }) => {
+      if (keys.find(id) || !keys.isAmbiguous({ id, name, createdById: actor.id })) return undefined;
+      const message = `the name ${name} could be mistaken for another key, a user or Skep itself, so histories add the key’s id to it`;
+      return { warnings: [{ code: 'KEY_NAME_AMBIGUOUS', message, target: id }] };
+    },
     execute: (run, { id, expiresAt, ...plan }) =>
       runSingleTarget(run, async () => {
         // The server restarted before it could return the secret, so the key is useless.

@@ -5,6 +5,7 @@ import type { ApiKey as Row } from '../../prisma/generated/client.ts';
 import type { Platform } from '../platform/platform.ts';
 import { createExpiryNotifier } from './expiry-notifier.ts';
 import { type Grants, ownerGrants, parseGrantsColumn } from './grants.ts';
+import { findAmbiguousKeys, qualifyKeyName } from './key-names.ts';
 import type { Principal } from './principals.ts';
 
 export type ApiKey = Principal & {
@@ -31,7 +32,12 @@ export const newKeyId = (): string => randomBytes(5).readUIntBE(0, 5).toString(3
 
 export type ApiKeys = Awaited<ReturnType<typeof createApiKeys>>;
 
-export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
+export const createApiKeys = async ({
+  db,
+  events,
+  clock,
+  listUsers = () => [],
+}: Omit<Platform, 'log'> & { listUsers?: () => readonly Pick<Principal, 'id' | 'name'>[] }) => {
   const rows = await db.read.apiKey.findMany({ orderBy: { createdAt: 'asc' } });
   const keys = new Map<string, { key: ApiKey; hash: Buffer }>(
     rows.map((row) => [row.id, { key: toApiKey(row), hash: Buffer.from(row.hash, 'hex') }]),
@@ -40,6 +46,22 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
 
   const isKeyValid = (key: ApiKey): boolean =>
     key.revokedAt === null && (key.expiresAt === null || key.expiresAt > clock.now());
+
+  const isValid = (id: string): boolean => {
+    const entry = keys.get(id);
+    return entry !== undefined && isKeyValid(entry.key);
+  };
+  const list = (): readonly ApiKey[] => [...keys.values()].map(({ key }) => key);
+
+  const updateActorNames = (): void => {
+    const ambiguous = findAmbiguousKeys(list(), listUsers(), isValid);
+    for (const entry of keys.values())
+      entry.key = {
+        ...entry.key,
+        actorName: ambiguous.has(entry.key.id) ? qualifyKeyName(entry.key) : undefined,
+      };
+  };
+  updateActorNames();
 
   const findBySecret = (presented: string): { key: ApiKey } | null => {
     const [, id = '', secret = ''] = keyPattern.exec(presented) ?? [];
@@ -78,11 +100,13 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
       return entry.key;
     },
     find: (id: string): ApiKey | null => keys.get(id)?.key ?? null,
-    isValid: (id: string): boolean => {
-      const entry = keys.get(id);
-      return entry !== undefined && isKeyValid(entry.key);
-    },
-    list: (): readonly ApiKey[] => [...keys.values()].map(({ key }) => key),
+    isValid,
+    list,
+    /** Call it when a user was added, because a key may have that name. */
+    updateActorNames,
+    /** Whether a new key would appear in histories with its id after its name. */
+    isAmbiguous: (key: Pick<ApiKey, 'id' | 'name' | 'createdById'>): boolean =>
+      findAmbiguousKeys([...list(), key], listUsers(), isValid).has(key.id),
     /** @returns the secret, which is shown only once. */
     create: async (id: string, { grants, ...rest }: NewApiKey): Promise<{ key: ApiKey; secret: string }> => {
       const secret = randomBytes(32).toString('base64url');
@@ -96,7 +120,10 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
       };
       const key = await events.transact(
         async (tx) => toApiKey(await tx.apiKey.create({ data })),
-        (created) => keys.set(id, { key: created, hash }),
+        (created) => {
+          keys.set(id, { key: created, hash });
+          updateActorNames();
+        },
       );
       return { key, secret: `skep_key_${id}_${secret}` };
     },
@@ -120,6 +147,7 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
         () => {
           const entry = keys.get(id);
           if (entry && !entry.key.revokedAt) entry.key = { ...entry.key, revokedAt };
+          updateActorNames();
         },
       );
       expiryNotifier.notifyEnded(id);

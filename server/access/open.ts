@@ -40,10 +40,11 @@ export const openAccess = async ({
   wasRestored: boolean;
   totpSeal: Seal;
 }) => {
-  const apiKeys = await createApiKeys({ db, events, clock });
   const accounts = await createAccounts({ db, events, clock });
   const passwords = createPasswords();
-  const users = await createUsers({ db, events, clock });
+  const users = await createUsers({ db, events, clock, onNewName: (): void => apiKeys.updateActorNames() });
+  const listUsers = () => [...accounts.list(), ...users.list()];
+  const apiKeys = await createApiKeys({ db, events, clock, listUsers });
   const principalDeps: Parameters<typeof createPrincipals>[0] = {
     apiKeys,
     users,

@@ -21,6 +21,8 @@ export type Principal = {
   kind: 'API_KEY' | 'PERSON' | 'GIT_SOURCE' | 'INSTALL_LINE';
   id: string;
   name: string;
+  /** Replaces the name in histories, if that could be mistaken for another actor's. */
+  actorName?: string | undefined;
   grants: Grants;
   /** Null if it never expires. */
   expiresAt: Date | null;
@@ -83,7 +85,11 @@ const createInternalStore = (find: (id: string) => Principal | null): PrincipalS
   onEnd: () => () => undefined,
 });
 
-export const toActor = ({ kind, id, name }: Principal): Actor => ({ kind, id, name });
+export const toActor = ({ kind, id, name, actorName }: Principal): Actor => ({
+  kind,
+  id,
+  name: actorName ?? name,
+});
 
 export const createPrincipals = ({
   apiKeys,

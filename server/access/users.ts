@@ -34,7 +34,12 @@ const toUser = (row: Row): User => ({ ...parseGrantsColumn(row), kind: 'PERSON' 
 
 export type Users = Awaited<ReturnType<typeof createUsers>>;
 
-export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
+export const createUsers = async ({
+  db,
+  events,
+  clock,
+  onNewName,
+}: Omit<Platform, 'log'> & { onNewName?: () => void }) => {
   const rows = await db.read.person.findMany();
   const users = new Map(rows.map((row) => [row.id, toUser(row)]));
   const expiryNotifier = createExpiryNotifier(clock, (id) => users.get(id)?.expiresAt);
@@ -58,7 +63,11 @@ export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) 
       const { kind: _, grants, ...rest } = user;
       const row = { ...rest, grantsJson: JSON.stringify(grants) };
       await tx.person.upsert({ where: { id: user.id }, create: row, update: row });
-      return () => void users.set(user.id, user);
+      return () => {
+        const isNewName = users.get(user.id)?.name !== user.name;
+        users.set(user.id, user);
+        if (isNewName) onNewName?.();
+      };
     },
     /** Ends the user's open streams, because they were authorized with the former grants. */
     setGrants: async (id: string, grants: Grants): Promise<void> => {

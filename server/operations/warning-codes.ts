@@ -77,6 +77,7 @@ export const warningCodes = {
   KERNEL_LACKS_IPVS: 'Some kernels lack IPVS, which virtual IPs and the routing mesh need.',
   KERNEL_LACKS_VXLAN: 'Some kernels lack VXLAN, which overlay networks need.',
   KEYS_NEED_NO_CODE: 'API keys that the account created work without its second factor.',
+  KEY_NAME_AMBIGUOUS: 'The name of the key could be mistaken for another actor, so histories add its id.',
   KIND_UNCERTAIN: 'Skep cannot tell whether the service is meant to end.',
   LABEL_NOT_SET: 'The node does not have the label that you remove.',
   LAST_RUN_FAILED: 'The last run of a service failed, but this change did not start it.',

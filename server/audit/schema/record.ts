@@ -25,7 +25,13 @@ export const ActorRef = builder.objectRef<Actor>('Actor').implement({
     kind: t.expose('kind', { type: ActorKindEnum }),
     id: t.exposeID('id', deprecateId('actorId')),
     actorId: t.exposeID('id'),
-    name: t.exposeString('name', { description: 'The name at that time.' }),
+    name: t.string({
+      description:
+        'The name at that time. A key whose name could be mistaken for another actor has its id appended: `deploy (key k3x9q2mf)`.',
+      // Releases up to 0.6.0 recorded every key with its plain name.
+      resolve: ({ kind, id, name }, _, { apiKeys }) =>
+        (kind === 'API_KEY' && apiKeys.find(id)?.actorName) || name,
+    }),
     client: t.string({
       nullable: true,
       description:

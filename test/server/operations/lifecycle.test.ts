@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
 import { enginesInRealTime, enginesLabel } from '../../support/engines.ts';
+import { readHistoryLines } from '../../support/node-history.ts';
 import { buildMutationDocument, createPerform, type Perform } from '../../support/perform.ts';
+import { createAdminCli } from '../../support/skep.ts';
 import { type Member, operationFields, type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
@@ -92,6 +94,30 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
       expect(readFileSync(join(system.dir, 'server.log'), 'utf8')).not.toContain('could not be recorded');
     });
 
+    it('marks only a repeated request as a replay', async () => {
+      const request = async () =>
+        (
+          await system.graphql(
+            `mutation { updateNodeLabels(input: { nodes: ["${name(second)}"], remove: ["none"], idempotencyKey: "twice" }) { id isReplay } }`,
+          )
+        ).updateNodeLabels;
+      const responses = await Promise.all([request(), request()]);
+      expect(responses.map(({ isReplay }) => isReplay).sort()).toEqual([false, true]);
+      const { id, isReplay } = await request();
+      expect(isReplay).toBe(true);
+      expect((await system.graphql(`{ operation(id: "${id}") { isReplay } }`)).operation.isReplay).toBe(
+        false,
+      );
+
+      const runCommand = () =>
+        createAdminCli(system)(`node update --label-add a=b ${name(second)} --idempotency-key cli`);
+      expect((await runCommand()).err).not.toContain('already used');
+      expect(await runCommand()).toMatchObject({
+        code: 0,
+        err: expect.stringContaining('key was already used at'),
+      });
+    });
+
     it('with another input is a conflict, and nothing is recorded', async () => {
       const before = await readAuditRecords(system.graphql);
       const error = await perform.error('updateNodeLabels', { nodes: [name(third)], ...input });
@@ -125,6 +151,23 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
       expect((await key()).payload.key).not.toBeNull();
       expect((await key()).payload).toMatchObject({ key: null });
     });
+  });
+
+  it('records a key with its id if its name could be mistaken for another actor', async () => {
+    const labelAs = async (keyName: string) => {
+      const { payload, warnings } = await perform('createApiKey', { name: keyName, role: 'OPERATOR' });
+      const { id } = payload.apiKey;
+      const input = { nodes: [name(second)], set: [{ key: 'by', value: id }] };
+      await createPerform(system.server.url, payload.key)('updateNodeLabels', input);
+      const [line] = await readHistoryLines(system.graphql, { actors: [id] });
+      return [
+        line?.replace(id, 'ID').replace(/ (added|changed) .*/, ''),
+        ...warnings.map(({ code }: any) => code),
+      ];
+    };
+    expect(await labelAs('outside Skep')).toEqual(['outside Skep (key ID)', 'KEY_NAME_AMBIGUOUS']);
+    expect(await labelAs('patcher')).toEqual(['patcher']);
+    expect(await labelAs('patcher')).toEqual(['patcher (key ID)', 'KEY_NAME_AMBIGUOUS']);
   });
 
   it('with waitSeconds 0 the operation comes back open and ends by itself, and others are BUSY meanwhile', async () => {
