@@ -12,7 +12,6 @@ import { Failure, ignoreFailure, remedy } from '../../../platform/failure.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import { anyValue } from '../changes/attribution.ts';
 import { findNodesWithOldCertificate, getRotationCount } from '../changes/ca-rotation.ts';
 import type { CaRotation } from '../cluster.ts';
 import { findCluster } from '../find.ts';
@@ -88,7 +87,8 @@ export const rotateCaAction = (deps: SpecDeps) =>
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {
       const { id, name } = findCluster(deps.clusters, plan.cluster, deps.scopeOf, requester);
-      return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`spec:${id}`] };
+      // The rotation can wait for hours, so it does not take the lock of the spec, which tokens and keys need.
+      return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`ca:${id}`] };
     },
     isReachable: ({ cluster }) => deps.read.isReachable(cluster),
     validate: async ({ cluster: id }) => {
@@ -117,12 +117,11 @@ export const rotateCaAction = (deps: SpecDeps) =>
       run.forEachTarget(async (target) => {
         const { from, forceRotate } = await run.step('rotate', id, async () => {
           const begun = await recordRotation(deps, run, id);
+          // The new root and tokens are attributed by `followRotation`. An expectation would also claim a token that
+          // someone else rotates meanwhile.
           const sent = updateSwarmSpec(deps, run, id, { forceRotate: begun.forceRotate }, [
             { path: 'spec.CAConfig.ForceRotate', value: begun.forceRotate },
             { path: 'spec.CAConfig.SigningCACert', value: null },
-            { path: 'caDigest', value: anyValue },
-            { path: 'joinTokens.WORKER', value: anyValue },
-            { path: 'joinTokens.MANAGER', value: anyValue },
           ]);
           await sent.catch(async (error: unknown) => {
             // The rotation did not start, so a new root that is observed later is not ours.
@@ -151,6 +150,9 @@ export const rotateCaAction = (deps: SpecDeps) =>
             { deadline: computeDeadline(run.clock, begun, deadlineSeconds), intervalMs: pollMs },
           ),
         );
+        // The rotation can also complete just before a cancellation or the deadline.
+        const to = deps.clusters.find(id)?.caRotation?.to ?? from;
+        if (to !== from) run.changed(id, [{ path: 'caDigest', old: from, new: to }]);
         if (result === 'cancelled') {
           target.state = 'SKIPPED';
           run.warn({
@@ -190,6 +192,5 @@ export const rotateCaAction = (deps: SpecDeps) =>
             ),
           );
         run.observed(result.began);
-        run.changed(id, [{ path: 'caDigest', old: from, new: caDigest }]);
       }),
   });
