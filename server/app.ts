@@ -214,6 +214,7 @@ export const createApp = async ({
       await operationRetention.stop();
       await swarm.lastKnown.stop();
       await auditLog.backfill.stop();
+      await auditLog.tagBackfill.stop();
       await auditLog.denials.stop();
       await auditLog.heads.stop();
       await telemetry.stop();

@@ -3,6 +3,7 @@
 import { type Command, Option } from 'commander';
 import { toSingleLine } from '../../shared/printable.ts';
 import { toActionFilter } from '../action-filter.ts';
+import { usageError } from '../cli-error.ts';
 import { formatTargets } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions, parseGuards } from '../command.ts';
 import {
@@ -11,6 +12,7 @@ import {
   AuditRecordedDocument,
   type AuditRecordFieldsFragment,
   EventCursorDocument,
+  type JoinTokenRole,
   NodeDetailsDocument,
   VerifyAuditDocument,
 } from '../generated/documents.ts';
@@ -28,7 +30,7 @@ import { formatJson } from '../output/format-json.ts';
 import { type Column, formatValue, printList } from '../output/print.ts';
 import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
-import { collectText, parsePositiveCount, parseTime } from '../values.ts';
+import { collectList, collectText, parseEnum, parsePositiveCount, parseTime } from '../values.ts';
 
 const defaultCount = 50;
 
@@ -103,9 +105,12 @@ type AuditOptions = {
   host?: string;
   stack?: string;
   actor?: string;
+  withKeys?: boolean;
   action?: string[];
   operation?: string;
   outcome?: string;
+  refused?: boolean;
+  rotatedToken?: JoinTokenRole[];
   overridden?: boolean;
   overriddenCheck?: string[];
   since?: string;
@@ -129,6 +134,8 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         'audit --records --last 10',
         'audit --action promoteNodes --outcome REFUSED',
         'audit --overridden --summary',
+        'audit --actor alice --with-keys',
+        'audit --rotated-token worker,manager',
         'audit -f --format json',
         'audit verify',
       ],
@@ -138,7 +145,8 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         .option('--node <node>', 'records about this host, as any node that it has been')
         .option('--host <host>', 'the same, by the name or id of its host')
         .option('--stack <stack>', 'records about this stack')
-        .option('--actor <actor>', 'changes made by this key or user (name or id)')
+        .option('--actor <actor>', 'changes made by this key or user (name or id), or external for docker')
+        .option('--with-keys', 'also by the keys that --actor created, directly or through other keys')
         .option(
           '--action <action>',
           'records of this action, such as promoteNodes; may be repeated',
@@ -146,6 +154,12 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         )
         .option('--operation <operation>', 'records of this operation')
         .option('--outcome <state>', 'records with this outcome, such as REFUSED')
+        .option('--refused', 'requests that were refused or denied, including sign-ins')
+        .option(
+          '--rotated-token <role,…>',
+          'rotations of the worker or manager join token, whatever caused them',
+          collectList(parseEnum('WORKER', 'MANAGER')),
+        )
         .option('--overridden', 'changes for which a safety check failed and was overridden')
         .option('--overridden-check <check,…>', 'the same, for any of these checks', parseGuards)
         .option('--since <time>', 'start time: 2h (ago), or 2026-11-30T08:00:00Z', parseTime)
@@ -163,6 +177,8 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         )
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {
+      if (options.withKeys && options.actor === undefined)
+        throw usageError('--with-keys needs --actor.', 'skep audit --actor NAME --with-keys');
       const cluster = await getSelectedClusterId(session);
       const { stack, actor, action, operation, outcome, since: from, until: to } = options;
       const conditions = {
@@ -171,6 +187,9 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         ...toActionFilter(action),
         operation,
         outcome: outcome?.toUpperCase(),
+        includeCreatedKeys: options.withKeys || undefined,
+        isRefused: options.refused || undefined,
+        rotatedTokens: options.rotatedToken,
         hasOverride: options.overridden || undefined,
         overriddenChecks: options.overriddenCheck,
         from,
@@ -182,8 +201,8 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       let filter: AuditFilter = { ...(summary ? toSummaryFilter(conditions) : conditions), machine };
       const printsSentences =
         summary && session.format !== 'json' && !session.quiet && session.template === undefined;
-      // With a filter for a machine or an action, the steps are listed separately.
-      const foldsSteps = printsSentences && machine === undefined && action === undefined;
+      // With a filter for a machine, an action or a token, the steps are listed separately.
+      const foldsSteps = printsSentences && !(machine ?? action ?? options.rotatedToken);
       const steps = createStepFolder();
       const includes = (record: AuditRecordFieldsFragment): boolean =>
         !summary || (isSummarized(record, filter) && (!foldsSteps || steps.includes(record)));

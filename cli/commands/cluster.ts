@@ -38,7 +38,8 @@ const formatToken = (token: ClusterDetails['joinTokens'][number]): string => {
   };
   const rotated = formatAction('rotated', token.rotatedAt, token.rotatedBy) ?? 'no rotation seen';
   const revealed = formatAction('revealed', token.revealedAt, token.revealedBy) ?? 'never revealed';
-  return `${capitalize(token.role)} token:\t\t${rotated}, ${revealed}`;
+  const fingerprint = token.fingerprint ? `, fingerprint ${token.fingerprint}` : '';
+  return `${capitalize(token.role)} token:\t\t${rotated}, ${revealed}${fingerprint}`;
 };
 
 const fetchDataProtection = async (session: Session, id: string): Promise<boolean> => {

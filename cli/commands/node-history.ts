@@ -32,6 +32,7 @@ type HistoryOptions = {
   value?: string[];
   label?: string[];
   actor?: string[];
+  token?: string[];
   since?: string;
   until?: string;
   last?: number;
@@ -54,12 +55,18 @@ type Listing<Row> = {
 
 const defaultCount = 50;
 const maxPrintedGaps = 5;
+const unknownToken = 'unknown';
 const settingValues: readonly string[] = ['active', 'pause', 'drain', 'manager', 'worker'];
+
+const tokenColumn: Column<Entry> = [
+  'TOKEN',
+  (entry) => entry.tokenFingerprint ?? (entry.isTokenUnknown ? unknownToken : ''),
+];
 
 const listChanges = (
   session: Session,
   machineFilter: MachineFilter,
-  { kind: kinds, value: values, label, actor: actors }: HistoryOptions,
+  { kind: kinds, value: values, label, actor: actors, token: tokenFingerprints }: HistoryOptions,
 ): Listing<Entry> => {
   const labels = label?.map((text) => {
     const { key, value } = parseLabel(text);
@@ -68,7 +75,14 @@ const listChanges = (
   const newValues = labels?.every(({ values }) => values)
     ? [...new Set(labels.flatMap(({ values }) => values ?? []))]
     : values;
-  const filter = { ...machineFilter, kinds, actors, labelKeys: labels?.map(({ key }) => key), newValues };
+  const filter = {
+    ...machineFilter,
+    kinds,
+    actors,
+    tokenFingerprints,
+    labelKeys: labels?.map(({ key }) => key),
+    newValues,
+  };
   return {
     noun: 'changes',
     columns: [
@@ -77,6 +91,7 @@ const listChanges = (
       ['WHO', ({ actor }) => (actor.kind === 'INSTALL_LINE' ? actor.name : formatActor(actor))],
       ['CHANGE', ({ summary }) => summary],
       ['REASON', ({ reason }) => reason ?? ''],
+      ...(tokenFingerprints || kinds?.every((kind) => kind === 'JOINED') ? [tokenColumn] : []),
     ],
     getTime: ({ at }) => at,
     fetchPage: async (page) =>
@@ -149,6 +164,21 @@ const warnOfGaps = async (
     );
 };
 
+/** A list of the joins with one token would otherwise look complete. */
+const warnOfUnknownTokens = async (
+  session: Session,
+  machineFilter: MachineFilter,
+  { token, actor }: HistoryOptions,
+): Promise<void> => {
+  if (!token || token.some((text) => text.toLowerCase() === unknownToken)) return;
+  const filter = { ...machineFilter, actors: actor, tokenFingerprints: [unknownToken] };
+  const { nodeHistory } = await session.request(NodeHistoryEntriesDocument, { filter, first: 1 });
+  if (nodeHistory.edges.length > 0)
+    session.err(
+      'Warning: Skep does not know the token of some joins. To list them too, add --token unknown.',
+    );
+};
+
 /** The server also finds a machine that is gone, but not by the start of an id. */
 const resolveMachine = async (session: Session, ref: string, cluster: string | undefined) => {
   const { node } = await session.request(NodeDetailsDocument, { ref, cluster });
@@ -194,6 +224,7 @@ const printHistory = async (session: Session, names: string[], options: HistoryO
   await (options.outages
     ? print(listOutages(session, filter))
     : print(listChanges(session, filter, options)));
+  await warnOfUnknownTokens(session, filter, options);
 };
 
 export const addNodeHistory = (runtime: CliRuntime, node: Command): void => {
@@ -207,6 +238,7 @@ export const addNodeHistory = (runtime: CliRuntime, node: Command): void => {
         'node history cloud02',
         'node history --value drain,manager --since 7d',
         'node history --kind joined,left,removed --actor ci',
+        'node history --token 3f9a1c0b77de,unknown',
         'node history --label zone --format json',
         'node history cloud02 --outages',
       ],
@@ -225,6 +257,7 @@ export const addNodeHistory = (runtime: CliRuntime, node: Command): void => {
           'changes by this key or user (name or id), or external for docker',
           collectList(asText),
         )
+        .option('--token <fingerprint,…>', 'joins with this join token, or unknown', collectList(asText))
         .option('--since <time>', 'start time: 7d (ago), or 2026-11-30T08:00:00Z', parseTime)
         .option('--until <time>', 'end time', parseTime)
         .option(
@@ -238,6 +271,7 @@ export const addNodeHistory = (runtime: CliRuntime, node: Command): void => {
             'value',
             'label',
             'actor',
+            'token',
           ]),
         ),
     async (session, names, options) => {

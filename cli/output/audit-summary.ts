@@ -23,20 +23,19 @@ import type { Span } from './style.ts';
 
 type AuditRecord = AuditRecordFieldsFragment;
 
-/**
- * An action that the user asked for is listed even if it changes nothing. A maintenance is also listed when it begins,
- * because its nodes can be drained for hours before it ends.
- */
-export const isSummarized = (record: AuditRecord, { action, actions }: AuditFilter): boolean => {
+/** Records that the user selected like this are listed even if they change nothing, such as a read of a token. */
+const listsAllPhases = ({ action, actions, isRefused, includeCreatedKeys }: AuditFilter): boolean =>
+  Boolean(action || actions || isRefused || includeCreatedKeys);
+
+/** A maintenance is also listed when it begins, because its nodes can be drained for hours before it ends. */
+export const isSummarized = (record: AuditRecord, filter: AuditFilter): boolean => {
   if (record.phase === 'INTENT') return record.action === 'rollMaintenance';
-  if (action || actions) return true;
+  if (listsAllPhases(filter)) return true;
   return isChange(record) && (record.phase !== 'DENIED' || isMutation(record.action));
 };
 
 export const toSummaryFilter = (filter: AuditFilter): AuditFilter =>
-  filter.action || filter.actions
-    ? filter
-    : { ...filter, phase: ['INTENT', 'OUTCOME', 'OBSERVED', 'DENIED'] };
+  listsAllPhases(filter) ? filter : { ...filter, phase: ['INTENT', 'OUTCOME', 'OBSERVED', 'DENIED'] };
 
 /** Leaves out the steps of a parent that is listed itself. Records must be passed newest first. */
 export const createStepFolder = () => {

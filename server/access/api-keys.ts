@@ -2,6 +2,7 @@
 
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { ApiKey as Row } from '../../prisma/generated/client.ts';
+import { groupBy } from '../../shared/group-by.ts';
 import type { Platform } from '../platform/platform.ts';
 import { createExpiryNotifier } from './expiry-notifier.ts';
 import { type Grants, ownerGrants, parseGrantsColumn } from './grants.ts';
@@ -107,6 +108,14 @@ export const createApiKeys = async ({
     /** Whether a new key would appear in histories with its id after its name. */
     isAmbiguous: (key: Pick<ApiKey, 'id' | 'name' | 'createdById'>): boolean =>
       findAmbiguousKeys([...list(), key], listUsers(), isValid).has(key.id),
+    /** Returns the keys that a user or key created, directly or through other keys, including those that have ended. */
+    listCreatedBy: (creatorId: string): ApiKey[] => {
+      const byCreator = groupBy(list(), ({ createdById }) => createdById);
+      const created = new Set(byCreator.get(creatorId));
+      // The iterator of a set also visits the entries that are added meanwhile.
+      for (const { id } of created) for (const key of byCreator.get(id) ?? []) created.add(key);
+      return [...created];
+    },
     /** @returns the secret, which is shown only once. */
     create: async (id: string, { grants, ...rest }: NewApiKey): Promise<{ key: ApiKey; secret: string }> => {
       const secret = randomBytes(32).toString('base64url');

@@ -10,6 +10,8 @@ import { createSessionCookie, createSignInCookie, createSignOutCookie } from '..
 import { createSessionEndpoint } from '../access/session-endpoint.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { createExportEndpoint } from '../audit/export-endpoint.ts';
+import { resolveExportFilter } from '../audit/schema/filter.ts';
+import { summarizeAuditRecord } from '../audit/schema/summary.ts';
 import type { Installation } from '../audit/signing-keys.ts';
 import type { Config } from '../config/config.ts';
 import {
@@ -154,6 +156,16 @@ export const createTransports = ({
           ...deps,
           audit,
           admit: requirePermission('audit:export', 'exportAudit'),
+          resolveFilter: (filter, requester, scope) =>
+            resolveExportFilter({ ...deps, requester }, filter, scope),
+          summarize: (row, requester) =>
+            summarizeAuditRecord(row, {
+              db: deps.db,
+              clusters: deps.clusters,
+              state: deps.state,
+              principals: deps.principals,
+              requester,
+            }),
           server,
           log,
         }),

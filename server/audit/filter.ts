@@ -1,5 +1,6 @@
 // Translates a filter for audit records to SQL conditions.
 import type { ColumnValue } from '../platform/database/prepared-sql.ts';
+import { anyOverrideTag, refusalTag, toOverrideTag, toRotationTag } from './record-tags.ts';
 
 /** All conditions that are set must match. */
 export type RecordFilter = {
@@ -7,6 +8,8 @@ export type RecordFilter = {
   /** The name of a stack, or a pattern. */
   stack?: string | null;
   actor?: string | null;
+  /** The ids of the keys that `actor` created. Their records match too. */
+  createdKeys?: readonly string[] | undefined;
   action?: string | null;
   actions?: readonly string[] | null;
   outcome?: string | null;
@@ -17,6 +20,9 @@ export type RecordFilter = {
   hasOverride?: boolean | null;
   /** Safety checks, of which the operation must have overridden one. */
   overriddenChecks?: readonly string[] | null;
+  isRefused?: boolean | null;
+  /** Roles, of which the join token of one must have been rotated. */
+  rotatedTokens?: readonly string[] | null;
   /** Inclusive. */
   from?: Date | null;
   /** Exclusive. */
@@ -25,6 +31,22 @@ export type RecordFilter = {
   fromSeq?: number | null;
   /** Exclusive. */
   toSeq?: number | null;
+};
+
+/** A record matches if it has a tag of each list in `required`, and none of `excluded`. */
+export const toTagConditions = (filter: RecordFilter): { required: string[][]; excluded: string[] } => {
+  const { hasOverride, overriddenChecks, isRefused, rotatedTokens } = filter;
+  return {
+    required: [
+      overriddenChecks?.map(toOverrideTag) ?? (hasOverride ? [anyOverrideTag] : null),
+      isRefused ? [refusalTag] : null,
+      rotatedTokens?.map(toRotationTag) ?? null,
+    ].filter((tags) => tags !== null),
+    excluded: [
+      ...(hasOverride === false ? [anyOverrideTag] : []),
+      ...(isRefused === false ? [refusalTag] : []),
+    ],
+  };
 };
 
 /** A condition on `record`, a row of AuditRecord. Each `?` is a placeholder for one of the values. */
@@ -39,7 +61,7 @@ const oneOf = (column: string, values: readonly string[]): SqlCondition =>
   values.length === 0 ? ['FALSE'] : [`record."${column}" IN (${values.map(() => '?').join()})`, ...values];
 
 /**
- * Returns the conditions for everything but the target, the stack, overrides and the sequence numbers.
+ * Returns the conditions for everything but the target, the stack, tags, created keys and the sequence numbers.
  * @param scope the ids of the visible clusters. Null means all, including records of no cluster.
  */
 export const buildConditions = (

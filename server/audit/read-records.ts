@@ -4,9 +4,8 @@ import { intersectStackScopes } from '../../shared/grants.ts';
 import type { PreparedRead } from '../platform/database/prepared-sql.ts';
 import { toIndexedStack } from '../platform/indexed-stack.ts';
 import { createSlicer } from '../platform/time-slices.ts';
-import type { RecordFilter } from './filter.ts';
+import { type RecordFilter, toTagConditions } from './filter.ts';
 import { type RecordRow, readBatch, type Search } from './record-batches.ts';
-import { anyCheck } from './record-overrides.ts';
 import { type AuditScope, listStackRecords, listWholeClusters } from './scope.ts';
 import { narrowByTime, type SeqRange } from './time-blocks.ts';
 
@@ -31,8 +30,19 @@ const splitFilter = (filter: RecordFilter): Pick<Search, 'filter' | 'target'>[] 
   }));
 };
 
-const splitOverrides = ({ hasOverride, overriddenChecks }: RecordFilter): Search['overriddenCheck'][] =>
-  overriddenChecks == null ? [hasOverride ? anyCheck : null] : [...new Set(overriddenChecks)];
+/** Newer keys come first, because their records usually fill the newest page and leave little to search. */
+const splitActors = ({ createdKeys = [], ...filter }: RecordFilter): RecordFilter[] => [
+  filter,
+  ...createdKeys.toReversed().map((actor) => ({ ...filter, actor })),
+];
+
+/** Returns each combination of one tag from every list. */
+const splitTags = (filter: RecordFilter): string[][] =>
+  toTagConditions(filter).required.reduce<string[][]>(
+    (combinations, tags) =>
+      combinations.flatMap((chosen) => [...new Set(tags)].map((tag) => [...chosen, tag])),
+    [[]],
+  );
 
 /** Leaves out the parts of the scope that cannot have a record of the filter's stack. */
 const splitScope = (scope: AuditScope, filter: RecordFilter): Pick<Search, 'stack' | 'clusterIds'>[] =>
@@ -62,11 +72,12 @@ export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promis
   const { order, take } = query;
   const filter = query.filter ?? {};
   const scopes = splitScope(query.scope, filter);
-  const searches = splitFilter(filter).flatMap((part) =>
-    splitOverrides(filter).flatMap((overriddenCheck) =>
-      scopes.map((scope) => ({ ...part, ...scope, overriddenCheck, order })),
-    ),
-  );
+  const tagCombinations = splitTags(filter);
+  const searches = splitActors(filter)
+    .flatMap(splitFilter)
+    .flatMap((part) =>
+      tagCombinations.flatMap((tags) => scopes.map((scope) => ({ ...part, ...scope, tags, order }))),
+    );
   const yieldIfDue = createSlicer();
   let page: RecordRow[] = [];
 

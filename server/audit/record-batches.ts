@@ -2,17 +2,18 @@
 // more than a batch, however few records match.
 import type { AuditRecord } from '../../prisma/generated/client.ts';
 import type { PreparedRead } from '../platform/database/prepared-sql.ts';
-import { allOf, buildConditions, type RecordFilter, type SqlCondition } from './filter.ts';
-import { anyCheck, overrideKind, toOverrideTargetId } from './record-overrides.ts';
+import { allOf, buildConditions, type RecordFilter, type SqlCondition, toTagConditions } from './filter.ts';
+import { tagKind } from './record-tags.ts';
 import { toStackCondition } from './scope.ts';
 import type { SeqRange } from './time-blocks.ts';
 
-/** A search with one value for each index. `filter.target`, `filter.stack` and `filter.overriddenChecks` are ignored. */
+/** A search with one value for each index. `target`, `stack` and `tags` replace the conditions of the filter. */
 export type Search = {
   filter: RecordFilter;
   target: string | null;
   stack: string | null;
-  overriddenCheck: string | null;
+  /** The record must have all of them. */
+  tags: readonly string[];
   /** Null means all clusters, and records of no cluster. */
   clusterIds: readonly string[] | null;
   order: 'asc' | 'desc';
@@ -32,7 +33,7 @@ const stackTable = '"AuditStack" owner';
 const primaryKey: Index = { table: recordTable, key: ['TRUE'] };
 
 /** Lists the indexes that contain every match, starting with the one that usually has the fewest entries. */
-const listIndexes = ({ filter, target, stack, overriddenCheck, clusterIds }: Search): Index[] => {
+const listIndexes = ({ filter, target, stack, tags, clusterIds }: Search): Index[] => {
   const { operation = null, actor = null, action = null } = filter;
   const cluster = filter.cluster ?? (clusterIds?.length === 1 ? (clusterIds[0] ?? null) : null);
   const byColumns = (key: RecordFilter): Index => ({
@@ -43,7 +44,7 @@ const listIndexes = ({ filter, target, stack, overriddenCheck, clusterIds }: Sea
   const isPattern = stack?.endsWith('*') ?? false;
   const indexes: Index[] = [];
   if (operation !== null) indexes.push(byColumns({ operation }));
-  if (overriddenCheck !== null) indexes.push(byTarget(toOverrideTargetId(overriddenCheck)));
+  indexes.push(...tags.map(byTarget));
   if (target !== null) indexes.push(byTarget(target));
   if (stack !== null)
     indexes.push({ table: stackTable, key: toStackCondition(stack), isUnordered: isPattern });
@@ -91,22 +92,22 @@ const chooseIndex = async (sql: PreparedRead, search: Search, range: SeqRange) =
   return best;
 };
 
-const toOverrideCondition = (operator: 'EXISTS' | 'NOT EXISTS', check: string): SqlCondition => [
+const toTagCondition = (operator: 'EXISTS' | 'NOT EXISTS', tag: string): SqlCondition => [
   `${operator} (SELECT 1 FROM ${targetTable} WHERE target."seq" = record."seq" AND target."kind" = ? AND target."targetId" = ?)`,
-  overrideKind,
-  toOverrideTargetId(check),
+  tagKind,
+  tag,
 ];
 
 /** `IS TRUE` hides the conditions from the query planner, which would otherwise choose an index of its own. */
-const toMatchCondition = ({ filter, target, stack, overriddenCheck, clusterIds }: Search): SqlCondition => {
+const toMatchCondition = ({ filter, target, stack, tags, clusterIds }: Search): SqlCondition => {
   const conditions = buildConditions(filter, clusterIds);
   if (target !== null)
     conditions.push([
       'EXISTS (SELECT 1 FROM "AuditTarget" target WHERE target."targetId" = ? AND target."seq" = record."seq")',
       target,
     ]);
-  if (overriddenCheck !== null) conditions.push(toOverrideCondition('EXISTS', overriddenCheck));
-  if (filter.hasOverride === false) conditions.push(toOverrideCondition('NOT EXISTS', anyCheck));
+  for (const tag of tags) conditions.push(toTagCondition('EXISTS', tag));
+  for (const tag of toTagConditions(filter).excluded) conditions.push(toTagCondition('NOT EXISTS', tag));
   if (stack !== null) {
     const [text, ...values] = toStackCondition(stack);
     conditions.push([
@@ -148,6 +149,7 @@ export const readBatch = async (
     ...(index.isUnordered ? [inRange] : []),
     toMatchCondition(search),
   ]);
-  const text = `SELECT * FROM ${recordTable} WHERE ${where} ORDER BY "seq" ${search.order} LIMIT ?`;
+  // Without the cast, SQLite compiles the statement again each time its limit is bound.
+  const text = `SELECT * FROM ${recordTable} WHERE ${where} ORDER BY "seq" ${search.order} LIMIT CAST(? AS INTEGER)`;
   return { rows: await sql.all<RecordRow>(text, [...values, take]), rest };
 };

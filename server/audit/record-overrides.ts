@@ -25,11 +25,3 @@ export const readRequestedOverrides = (record: StoredInput): string[] =>
 
 export const readOverriddenChecks = (record: StoredInput): string[] =>
   record.phase === 'OUTCOME' ? readOverrides(record) : [];
-
-/** Overridden checks are indexed as rows of AuditTarget with this kind. They are not among the record's targets. */
-export const overrideKind = 'OVERRIDE';
-
-/** Stands for any check. Each record with an overridden check is indexed under it too. */
-export const anyCheck = '*';
-
-export const toOverrideTargetId = (check: string): string => `override:${check}`;

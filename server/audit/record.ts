@@ -10,7 +10,8 @@ import type { Actor } from './actor.ts';
 import { type ChainLink, chainStart, hashRecord } from './chain.ts';
 import { indexNames } from './names.ts';
 import { addClientToInput } from './record-client.ts';
-import { addOverridesToInput, anyCheck, overrideKind, toOverrideTargetId } from './record-overrides.ts';
+import { addOverridesToInput } from './record-overrides.ts';
+import { indexTags } from './record-tags.ts';
 import { blockSize, insertBlockSql } from './time-blocks.ts';
 
 /**
@@ -18,14 +19,16 @@ import { blockSize, insertBlockSql } from './time-blocks.ts';
  * audit log was exported. ACCESS: logs were read, or a program was run in a task. OBSERVED: a change that
  * Skep saw but did not make. DENIED: a rejected request.
  */
-export type AuditRecordPhase =
-  | 'INTENT'
-  | 'OUTCOME'
-  | 'SECRET_READ'
-  | 'AUDIT_EXPORT'
-  | 'ACCESS'
-  | 'OBSERVED'
-  | 'DENIED';
+export const auditRecordPhases = [
+  'INTENT',
+  'OUTCOME',
+  'SECRET_READ',
+  'AUDIT_EXPORT',
+  'ACCESS',
+  'OBSERVED',
+  'DENIED',
+] as const;
+export type AuditRecordPhase = (typeof auditRecordPhases)[number];
 export type AuditTarget = {
   kind: string;
   id: string | null;
@@ -120,13 +123,7 @@ export const createAudit = ({
     await mapInSlices(ids.values(), ({ kind, id }) =>
       tx.$sql.insert('AuditTarget', { seq: row.seq, kind, targetId: id ?? '' }),
     );
-    if (entry.phase === 'OUTCOME' && overrides.length > 0)
-      for (const check of [anyCheck, ...overrides])
-        tx.$sql.insert('AuditTarget', {
-          seq: row.seq,
-          kind: overrideKind,
-          targetId: toOverrideTargetId(check),
-        });
+    indexTags(tx.$sql, row);
     await indexNames(tx.$sql, row);
     if (row.seq % blockSize === 0) tx.$sql.run(insertBlockSql, [row.seq - blockSize]);
     const stack = toIndexedStack(entry.stack);

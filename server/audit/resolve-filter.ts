@@ -1,5 +1,5 @@
 // Resolves the names in a filter for audit records or operations to ids.
-import { toStoredActorName } from '../../shared/activity/describe-record.ts';
+import { formatActor, toStoredActorName } from '../../shared/activity/describe-record.ts';
 import { finalStates, isFinal } from '../../shared/operation-states.ts';
 import { redactText } from '../../shared/redact.ts';
 import { suggestName } from '../../shared/similar-names.ts';
@@ -7,6 +7,7 @@ import type { Database } from '../platform/database/database.ts';
 import { Failure, invalidInput } from '../platform/failure.ts';
 import { looksLikeId } from '../platform/ids.ts';
 import type { TimeRange } from '../platform/time-range.ts';
+import { externalActor } from './actor.ts';
 import type { AuditBackfill } from './backfill.ts';
 import { actorKind, findByName, maxMatches, type NamedObject } from './names.ts';
 import { readRecords } from './read-records.ts';
@@ -22,11 +23,15 @@ type NamedFilter = {
   target?: Reference;
   machine?: Reference;
   overriddenChecks?: readonly string[] | null | undefined;
+  includeCreatedKeys?: boolean | null | undefined;
+  isRefused?: boolean | null | undefined;
+  rotatedTokens?: readonly string[] | null | undefined;
   from?: TimeRange['since'];
   to?: TimeRange['until'];
 };
 type Resolved<Filter> = Omit<Omit<Filter, 'machine'>, 'target'> & {
   target: string | readonly string[] | undefined;
+  createdKeys: readonly string[] | undefined;
 };
 
 /**
@@ -58,6 +63,12 @@ const parseOutcome = (text: string): string => {
   );
 };
 
+/** The audit log does not know this actor before the first change with docker. */
+const isExternalActor = (value: string): boolean =>
+  [externalActor.id, externalActor.name, formatActor(externalActor)].some(
+    (name) => name.toLowerCase() === value.toLowerCase(),
+  );
+
 const hostIdPattern = /^host_[\da-f]{16}$/;
 
 /** A key or account that has not acted yet is known as the target of the record that created it. */
@@ -79,6 +90,8 @@ const listTargetIds = (machines: readonly Machine[]): string[] => [
 export const createResolveAuditFilter = ({
   db,
   backfill,
+  tagBackfill,
+  listCreatedKeyIds,
   findNodes,
   findMachines,
   isCurrentNode,
@@ -89,6 +102,8 @@ export const createResolveAuditFilter = ({
   checkNames: readonly string[];
   db: Database;
   backfill: AuditBackfill;
+  tagBackfill: AuditBackfill;
+  listCreatedKeyIds: (creatorId: string) => string[];
   findNodes: (name: string, clusterIds: readonly string[] | null) => string[];
   findMachines: FindMachines;
   isCurrentNode: (id: string) => boolean;
@@ -197,6 +212,7 @@ export const createResolveAuditFilter = ({
   };
 
   const resolveIds = async (field: Field, value: string, scope: AuditScope) => {
+    if (field === 'actor' && isExternalActor(value)) return [externalActor.id];
     const isId = looksLikeId(value);
     if ((await isKnownId(field, value, scope)) || (isId && !backfill.isComplete())) return [value];
     const candidates = distinctById(await findCandidates(field, value, scope));
@@ -246,6 +262,9 @@ export const createResolveAuditFilter = ({
   return async ({ machine, ...filter }, scope) => {
     if (machine != null && filter.target != null)
       throw invalidInput('filter.machine', 'the filter has both machine and target', 'use only one of them');
+    if (filter.includeCreatedKeys && filter.actor == null)
+      throw invalidInput('filter.includeCreatedKeys', 'includeCreatedKeys needs an actor', 'also set actor');
+    if (filter.isRefused != null || filter.rotatedTokens != null) await tagBackfill.waitUntilComplete();
     if (filter.action != null) await checkAction(filter.action);
     filter.overriddenChecks?.forEach(assertKnownCheck);
     const outcome = filter.outcome == null ? undefined : parseOutcome(filter.outcome);
@@ -257,6 +276,8 @@ export const createResolveAuditFilter = ({
       ...(machine == null ? [] : await resolveMachine(machine, narrowed)),
       ...(filter.target == null ? [] : await resolveIds('target', filter.target, narrowed)),
     ];
-    return { ...filter, outcome, cluster, actor, target: targets.length > 1 ? targets : targets[0] };
+    const createdKeys = filter.includeCreatedKeys && actor ? listCreatedKeyIds(actor) : undefined;
+    const target = targets.length > 1 ? targets : targets[0];
+    return { ...filter, outcome, cluster, actor, createdKeys, target };
   };
 };

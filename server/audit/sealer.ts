@@ -68,7 +68,7 @@ export const createAuditSealer = ({
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const tempPath = join(folder, `audit-${fromSeq}.part`);
     const header = { ...installation, at: clock.now(), sealed: true } as const;
-    const lines = exportLines(db, { filter: {}, scope: null, fromSeq, toSeq }, header);
+    const lines = exportLines(db, { filters: [{}], scope: null, fromSeq, toSeq }, header);
     await pipeline(Readable.from(lines), createGzip(), createWriteStream(tempPath, { mode: 0o600 }));
     await syncPath(tempPath);
     const digest = await hashFile(tempPath);

@@ -18,7 +18,7 @@ type Reference = string | null | undefined;
  * @throws Failure AMBIGUOUS_REFERENCE, or BAD_USER_INPUT if one of the alternatives is set too.
  */
 export const resolveNodeFilter = (
-  { findNodes, requester }: Context,
+  { findNodes, requester }: Pick<Context, 'findNodes' | 'requester'>,
   { node, cluster }: { node?: Reference; cluster?: Reference },
   alternatives: Record<string, unknown>,
 ): string | null => {

@@ -14,7 +14,11 @@ const statusByCode: Partial<Record<string, number>> = {
   FORBIDDEN: 403,
   SECOND_FACTOR_REQUIRED: 403,
   BAD_USER_INPUT: 400,
+  AMBIGUOUS_REFERENCE: 400,
+  NOT_FOUND: 404,
+  CURSOR_TOO_OLD: 410,
   RATE_LIMITED: 429,
+  BUSY: 503,
 };
 
 const sendFailure = (response: ServerResponse, error: unknown): void => {

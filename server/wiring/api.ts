@@ -45,6 +45,8 @@ export const wireApi = ({ archive, access, inventory, agents, swarm, features, .
     resolveAuditFilter: createResolveAuditFilter({
       db,
       backfill,
+      tagBackfill: core.tagBackfill,
+      listCreatedKeyIds: (creatorId) => access.apiKeys.listCreatedBy(creatorId).map(({ id }) => id),
       actionNames: listActionNames(),
       checkNames: guardNames,
       findNodes: (name, scope) => listNodeIdsByName(hosts, listClustersInScope(clusters, scope), name),

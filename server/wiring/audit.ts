@@ -8,12 +8,14 @@ import { createDenials } from '../audit/denials.ts';
 import { createHeadSigner, type HeadSigner } from '../audit/heads.ts';
 import { createNameIndexer } from '../audit/names.ts';
 import { createAudit } from '../audit/record.ts';
+import { indexTags } from '../audit/record-tags.ts';
 import { createAuditSealer } from '../audit/sealer.ts';
 import { fetchSharedFiles } from '../audit/shared-files.ts';
 import { createVerifyAudit } from '../audit/verify.ts';
 import type { Config } from '../config/config.ts';
 import type { Witnesses } from '../hosts/agents/audit-witnesses.ts';
 import type { Log } from '../platform/log.ts';
+import { markEarlierJoinTokensUnknown } from '../swarm/clusters/changes/history-entry.ts';
 import { nodeChangeIndexer } from '../swarm/clusters/changes/past-changes.ts';
 import type { Storage } from './storage.ts';
 import type { Telemetry } from './telemetry.ts';
@@ -42,6 +44,16 @@ export const wireAuditLog = async ({
     clock,
     log,
   });
+  const tagBackfill = await startAuditBackfill({
+    db,
+    positionKey: 'auditTagBackfillPosition',
+    subject: 'the history of refusals and token rotations',
+    createIndexers: () => [
+      { initialize: markEarlierJoinTokensUnknown, index: async (sql, record) => indexTags(sql, record) },
+    ],
+    clock,
+    log,
+  });
   // Circular dependency: the signer observes audit records and also appends its own.
   let heads: HeadSigner | null = null;
   const audit = createAudit({ clock, onAppend: (phase) => heads?.appended(phase) });
@@ -57,7 +69,7 @@ export const wireAuditLog = async ({
     log,
   });
   const denials = createDenials({ events, audit, sourceKey: toSourceKey, clock, log });
-  return { audit, heads, denials, backfill };
+  return { audit, heads, denials, backfill, tagBackfill };
 };
 
 export type AuditArchive = Awaited<ReturnType<typeof wireAuditArchive>>;

@@ -258,7 +258,7 @@ export const corePromises: readonly ProductPromise[] = [
         test: 'test/e2e/upgrade/masking.slow.test.ts',
         name: 'are masked in the CSV export',
         broken: {
-          file: 'server/audit/export-endpoint.ts',
+          file: 'server/audit/export-csv.ts',
           find: '...redactRecord(row),',
           replace: '...row,',
         },

@@ -15,6 +15,7 @@ import {
 import { type DataConsole, databaseFiles, startDataConsole } from '../support/data-console.ts';
 import { callDocker, changeNode, listNodes } from '../support/docker.ts';
 import { dataRisks, dialogViewport, expectConciseDialog } from '../support/node-dialog-checks.ts';
+import { createPerform } from '../support/perform.ts';
 import { gracefulCommand } from '../support/services.ts';
 import { until } from '../support/until.ts';
 import { readVolume, writeVolume } from '../support/volumes.ts';
@@ -365,5 +366,36 @@ describe.skipIf(browserSkipReason)('a database that has left its data, and is th
       expect(rows[0]).toMatch(/Paused .*overrode the safety check LAST_ACTIVE_NODE/s);
       return rows.every((row) => row.includes('overrode'));
     }, 'only overrides are listed');
+  });
+
+  it('lists refusals, token rotations and what the keys of an actor did in Activity', async () => {
+    const { page, system } = lab;
+    const { payload } = await perform('createApiKey', { name: 'creator', role: 'ADMIN' });
+    const created = await createPerform(system.server.url, payload.key)('createApiKey', {
+      name: 'robot',
+      role: 'ADMIN',
+    });
+    const asRobot = createPerform(system.server.url, created.payload.key);
+    const [{ id: cluster }] = (await system.graphql('{ clusters { id } }')).clusters;
+    await asRobot('rotateJoinToken', { cluster, role: 'WORKER' });
+    await asRobot('drainNodes', { nodes: ['nosuch'] });
+    const expectRows = (...patterns: RegExp[]) =>
+      until(async () => {
+        expect(await page.locator('[data-activity]').allInnerTexts()).toEqual(
+          patterns.map((pattern) => expect.stringMatching(pattern)),
+        );
+        return true;
+      }, 'the rows match');
+    const choose = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    await lab.goto('/activity');
+    await page.getByRole('searchbox', { name: 'Who, what or why' }).fill('creator');
+    await choose('Filter by this user or key');
+    await expectRows(/nosuch/, /worker join token/, /robot/);
+    await choose('Token rotations');
+    await expectRows(/worker join token/);
+    await choose('Refused');
+    await expectRows(/nosuch/);
+    await page.getByRole('checkbox', { name: 'Include the keys they created' }).click();
+    await expectRows();
   });
 });

@@ -55,6 +55,7 @@ export type AuditCheckResult = {
 export type AuditChecker = { take(line: ExportLine): void; end(): AuditCheckResult };
 
 const maxFaults = 100;
+const summaryNote = 'the records have a summary, which cannot be verified';
 
 /**
  * @param savedHeads heads that agents or others saved outside the database.
@@ -91,7 +92,9 @@ export const createAuditChecker = ({
   let [records, first, signedHeads, fit] = [0, 0, 0, 0];
 
   const checkRecord = (row: Extract<ExportLine, { kind: 'record' }>): void => {
-    const { kind: _, ...content } = row;
+    // The sentence is made from the record for each export, so the hash does not cover it.
+    const { kind: _, summary, ...content } = row;
+    if (summary !== undefined && !notes.includes(summaryNote)) notes.push(summaryNote);
     records += 1;
     inFile += 1;
     if (first === 0) first = row.seq;

@@ -15,6 +15,14 @@ export const ActorKindEnum = builder.enumType('ActorKind', {
   } as const,
 });
 
+export const JoinTokenRoleEnum = builder.enumType('JoinTokenRole', {
+  description: 'One of the two join tokens of a swarm.',
+  values: {
+    WORKER: { description: 'The token that joins workers.' },
+    MANAGER: { description: 'The token that joins managers.' },
+  } as const,
+});
+
 export const AuditPhase = builder.enumType('AuditPhase', {
   description: 'More values may be added.',
   values: {

@@ -27,13 +27,17 @@ builder.subscriptionField('auditRecorded', (t) =>
       const filter = args.filter && (await toRecordFilter(context, args.filter, scope));
       const targetIds = [filter?.target ?? []].flat();
       const hostIds = targetIds.filter((id) => id !== args.filter?.target && context.hosts.find(id));
-      // A machine can become another node while the subscription is open.
+      // A machine can become another node, and an actor can create keys, while the subscription is open.
       const listNodeIds = (id: string): string[] =>
         context.hosts.find(id)?.memberships.map(({ nodeId }) => nodeId) ?? [];
-      const getFilter = () =>
-        hostIds.length === 0
-          ? filter
-          : { ...filter, target: [...targetIds, ...hostIds.flatMap(listNodeIds)] };
+      const creatorId = filter?.createdKeys && filter.actor;
+      const getFilter = () => ({
+        ...filter,
+        ...(hostIds.length > 0 && { target: [...targetIds, ...hostIds.flatMap(listNodeIds)] }),
+        ...(creatorId && {
+          createdKeys: context.apiKeys.listCreatedBy(creatorId).map(({ id }) => id),
+        }),
+      });
       return createChangeStream(context, {
         topic: 'AUDIT',
         permission: 'audit:read',

@@ -5,12 +5,13 @@ import { isInStackScope } from '../../../shared/grants.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { nodeFilterField, resolveNodeFilter } from '../../graphql/node-filter.ts';
-import type { RecordFilter } from '../filter.ts';
+import type { ExportFilter } from '../export-query.ts';
+import { type RecordFilter, toTagConditions } from '../filter.ts';
 import type { AuditTarget } from '../record.ts';
-import { readOverriddenChecks } from '../record-overrides.ts';
+import { listTags } from '../record-tags.ts';
 import type { AuditScope } from '../scope.ts';
 import { getActionEnum } from './actions.ts';
-import { AuditPhase } from './enums.ts';
+import { AuditPhase, JoinTokenRoleEnum } from './enums.ts';
 
 export const AuditFilter = builder.inputType('AuditFilter', {
   description:
@@ -19,7 +20,11 @@ export const AuditFilter = builder.inputType('AuditFilter', {
     cluster: t.id(),
     node: t.field(nodeFilterField),
     stack: t.string({ description: 'The exact name of a stack, or a pattern such as `shop-*`.' }),
-    actor: t.id({ description: 'Id or name of a key, user or host.' }),
+    actor: t.id({ description: 'Id or name of a key, user or host, or `external` for changes with docker.' }),
+    includeCreatedKeys: t.boolean({
+      description:
+        'Also match the API keys that `actor` created, and the keys that those created, even if they were revoked or have expired.',
+    }),
     action: t.string({ description: 'A value of `AuditAction`.' }),
     actions: t.field({ type: [getActionEnum()], description: 'Any of these actions.' }),
     outcome: t.string({
@@ -39,6 +44,14 @@ export const AuditFilter = builder.inputType('AuditFilter', {
     overriddenChecks: t.stringList({
       description: 'Values of `Guard`. The record has any of them in `overriddenChecks`.',
     }),
+    isRefused: t.boolean({
+      description: 'Whether the record has the outcome REFUSED or the phase DENIED.',
+    }),
+    rotatedTokens: t.field({
+      type: [JoinTokenRoleEnum],
+      description:
+        'Rotations of any of these join tokens, whether by `rotateJoinToken`, by docker, or by a rotation of the root CA. A `rotateJoinToken` with an unknown result matches too.',
+    }),
     since: t.field({ type: 'DateTime', description: 'At or after this time.' }),
     until: t.field({ type: 'DateTime', description: 'Before this time.' }),
     from: t.field({
@@ -51,10 +64,12 @@ export const AuditFilter = builder.inputType('AuditFilter', {
   }),
 });
 
+type FilterContext = Pick<Context, 'resolveAuditFilter' | 'findNodes' | 'requester'>;
+
 /** @throws Failure those of `resolveNodeFilter` and `ResolveAuditFilter` */
 export const toRecordFilter = (
-  context: Context,
-  { node, since, until, ...filter }: typeof AuditFilter.$inferInput,
+  context: FilterContext,
+  { node, since, until, ...filter }: typeof AuditFilter.$inferInput | ExportFilter,
   scope: AuditScope,
 ): Promise<RecordFilter> => {
   const { cluster, machine, target, from, to } = filter;
@@ -69,6 +84,24 @@ export const toRecordFilter = (
   );
 };
 
+/** GraphQL has resolved the cluster's name and checked the actions before a resolver runs, but an export has not. */
+export const resolveExportFilter = async (
+  context: FilterContext,
+  filter: ExportFilter,
+  scope: AuditScope,
+): Promise<RecordFilter> => {
+  for (const action of filter.actions ?? []) await context.resolveAuditFilter({ action }, scope);
+  const { cluster } = await context.resolveAuditFilter({ cluster: filter.cluster }, scope);
+  return toRecordFilter(context, { ...filter, cluster }, scope);
+};
+
+const matchesTags = (filter: RecordFilter, row: Row): boolean => {
+  const { required, excluded } = toTagConditions(filter);
+  const tags = listTags(row);
+  const hasAny = (candidates: readonly string[]): boolean => candidates.some((tag) => tags.includes(tag));
+  return required.every(hasAny) && !hasAny(excluded);
+};
+
 export const matchesAuditFilter = (
   filter: RecordFilter | null | undefined,
   row: Row,
@@ -77,15 +110,15 @@ export const matchesAuditFilter = (
   !filter ||
   ((filter.cluster == null || row.clusterId === filter.cluster) &&
     (filter.stack == null || isInStackScope([filter.stack], stack)) &&
-    (filter.actor == null || row.actorId === filter.actor) &&
+    (filter.actor == null ||
+      row.actorId === filter.actor ||
+      filter.createdKeys?.includes(row.actorId) === true) &&
     (filter.action == null || row.action === filter.action) &&
     (filter.actions == null || filter.actions.includes(row.action)) &&
     (filter.outcome == null || row.outcome === filter.outcome) &&
     (filter.phase == null || filter.phase.some((phase) => phase === row.phase)) &&
     (filter.operation == null || row.operationId === filter.operation) &&
-    (filter.hasOverride == null || filter.hasOverride === readOverriddenChecks(row).length > 0) &&
-    (filter.overriddenChecks == null ||
-      readOverriddenChecks(row).some((check) => filter.overriddenChecks?.includes(check))) &&
+    matchesTags(filter, row) &&
     (filter.target == null ||
       (JSON.parse(row.targetsJson) as AuditTarget[]).some(
         ({ id }) => id !== null && [filter.target].flat().includes(id),

@@ -17,9 +17,10 @@ import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
 import { AuditRecordRef } from './record.ts';
 import { seesAllRecords } from './visible-records.ts';
 
+type SummaryContext = Pick<Context, 'db' | 'clusters' | 'state' | 'principals' | 'requester'>;
 type Intent = Pick<Row, 'action' | 'clusterId' | 'targetsJson' | 'inputJson'>;
 
-const readIntent = async ({ db }: Context, operationId: string): Promise<Intent | undefined> => {
+const readIntent = async ({ db }: SummaryContext, operationId: string): Promise<Intent | undefined> => {
   const [intent] = await db.sql.all<Intent>(
     `SELECT "action", "clusterId", "targetsJson", "inputJson" FROM "AuditRecord" WHERE "operationId" = ? AND "phase" = 'INTENT'`,
     [operationId],
@@ -27,7 +28,7 @@ const readIntent = async ({ db }: Context, operationId: string): Promise<Intent 
   return intent;
 };
 
-const getVisibleInput = (context: Context, intent: Intent | undefined): Request['input'] => {
+const getVisibleInput = (context: SummaryContext, intent: Intent | undefined): Request['input'] => {
   const input = intent && seesAllRecords(context, intent.clusterId) && parseRedactedInput(intent);
   if (!isObject(input)) return undefined;
   // Phrases take every field for an input of the action.
@@ -36,13 +37,13 @@ const getVisibleInput = (context: Context, intent: Intent | undefined): Request[
 };
 
 const findClusterName = async (
-  { db, clusters }: Context,
+  { db, clusters }: SummaryContext,
   clusterId: string | null,
 ): Promise<string | undefined> =>
   clusterId === null ? undefined : (clusters.find(clusterId)?.name ?? readRecordedName(db.sql, clusterId));
 
 /** The console asks for logs by id, and their record has only what was asked for. */
-const withServiceName = ({ state }: Context, clusterId: string | null, target: Target): Target => {
+const withServiceName = ({ state }: SummaryContext, clusterId: string | null, target: Target): Target => {
   if (clusterId === null || target.kind !== 'SERVICE' || !isId(target.name)) return target;
   return {
     ...target,
@@ -52,7 +53,7 @@ const withServiceName = ({ state }: Context, clusterId: string | null, target: T
 
 /** A cancellation, an undo and a control of a maintenance have the cluster and the stacks of their operation. */
 const findRelated = async (
-  context: Context,
+  context: SummaryContext,
   clusterId: string | null,
   { action, targets, input }: Request,
 ): Promise<Request | undefined> => {
@@ -72,7 +73,7 @@ const findRelated = async (
  * @param operationId its intent has the input, unless the record has one itself.
  */
 export const completeRecord = async (
-  context: Context,
+  context: SummaryContext,
   record: DescribedRecord,
   { clusterId, operationId }: { clusterId: string | null; operationId: string | null },
 ): Promise<DescribedRecord> => {
@@ -89,7 +90,7 @@ export const completeRecord = async (
   return { ...request, related: await findRelated(context, clusterId, request) };
 };
 
-const toDescribedRecord = (row: Row, context: Context): Promise<DescribedRecord> => {
+const toDescribedRecord = (row: Row, context: SummaryContext): Promise<DescribedRecord> => {
   const { phase, action, outcome, clusterId, failureJson } = row;
   const targets: Target[] = JSON.parse(row.targetsJson);
   const record = {
@@ -111,6 +112,9 @@ const toDescribedRecord = (row: Row, context: Context): Promise<DescribedRecord>
   };
   return completeRecord(context, record, row);
 };
+
+export const summarizeAuditRecord = async (row: Row, context: SummaryContext): Promise<string> =>
+  describeRecord(await toDescribedRecord(row, context));
 
 export const SummaryPartsRef = builder.objectRef<DescribedRecord>('SummaryParts').implement({
   description: 'The parts of a `summary`, for a client that shows the outcome itself.',
@@ -136,7 +140,7 @@ export const summaryDescription =
 builder.objectFields(AuditRecordRef, (t) => ({
   summary: t.string({
     description: summaryDescription,
-    resolve: async (row, _, context) => describeRecord(await toDescribedRecord(row, context)),
+    resolve: (row, _, context) => summarizeAuditRecord(row, context),
   }),
   summaryParts: t.field({
     type: SummaryPartsRef,

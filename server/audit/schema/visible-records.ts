@@ -20,5 +20,7 @@ export const getAuditScope = (
   return [...whole, ...stackRecords];
 };
 
-export const seesAllRecords = ({ principals, requester }: Context, clusterId: string | null): boolean =>
-  principals.authorize(requester.actor, 'audit:read', wholeCluster(clusterId));
+export const seesAllRecords = (
+  { principals, requester }: Pick<Context, 'principals' | 'requester'>,
+  clusterId: string | null,
+): boolean => principals.authorize(requester.actor, 'audit:read', wholeCluster(clusterId));

@@ -9,6 +9,7 @@ import {
   toIndexedText,
   toIndexedValue,
   toJoinValue,
+  toTokenKey,
 } from '../clusters/changes/history-entry.ts';
 
 export type HistoryRow = Omit<NodeChange, 'at' | 'isInternal'> & { at: string };
@@ -22,6 +23,8 @@ export type HistoryFilter = {
   machineIds?: readonly string[] | null | undefined;
   fields?: readonly HistoryField[] | null | undefined;
   labelKeys?: readonly string[] | null | undefined;
+  /** Fingerprints, or `unknownToken`. */
+  joinTokens?: readonly string[] | null | undefined;
   newValues?: readonly string[] | null | undefined;
   actorIds?: readonly string[] | null | undefined;
   /** Inclusive. */
@@ -69,9 +72,9 @@ const listIndexedConditions = (filter: HistoryFilter): IndexedCondition[] =>
     nodeId: filter.machineIds,
     newValue: filter.newValues?.flatMap(expandValue),
     actorId: filter.actorIds,
-    labelKey: filter.labelKeys?.map(toIndexedText),
-    // The index of the keys does not contain the field, which is always LABELS.
-    field: filter.labelKeys ? null : filter.fields,
+    labelKey: filter.labelKeys?.map(toIndexedText) ?? filter.joinTokens?.map(toTokenKey),
+    // The index of the keys does not contain the field.
+    field: filter.labelKeys || filter.joinTokens ? null : filter.fields,
     clusterId: filter.clusterIds,
   }).flatMap(([column, values]) => (values ? { column, values: [...new Set(values)] } : []));
 
@@ -131,6 +134,7 @@ const listPossibleFields = async (
   const conditions = indexed.filter(({ column }) => columnsWithField.has(column));
   const isPossible = async (field: HistoryField): Promise<boolean> => {
     if (filter.labelKeys && field !== 'LABELS') return false;
+    if (filter.joinTokens && field !== 'JOINED') return false;
     for (const condition of conditions) {
       const { text, values } = toWhere(toIndexConditions(condition, [field]));
       const rows = await sql.all(`SELECT 1 FROM "NodeChange" WHERE ${text} LIMIT 1`, values);
@@ -197,6 +201,8 @@ export const readHistoryRows = async (
       other === chosen ? [] : [oneOf(`("${other.column}" || '')`, other.values)],
     ),
   ];
+  // A label can have the same key as a token.
+  if (filter.labelKeys || filter.joinTokens) conditions.push(oneOf(`("field" || '')`, fields));
   if (filter.machineIds) conditions.push(...(await excludeLeavesOfCopies(sql, filter.machineIds)));
   const { order, take } = range;
   const sign = order === 'asc' ? 1 : -1;

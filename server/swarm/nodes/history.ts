@@ -11,6 +11,7 @@ import {
   type Cause,
   type EntryDetails,
   type HistoryField,
+  parseTokenKey,
   readLastEntryId,
 } from '../clusters/changes/history-entry.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -32,6 +33,8 @@ export type HistoryEntry = Cause & {
   labelKey: string | null;
   old: string | null;
   new: string | null;
+  /** A fingerprint or `unknownToken`. Null unless the node joined with a token. */
+  joinToken: string | null;
   details: EntryDetails;
   parentOperationId: string | null;
   summary: string;
@@ -64,6 +67,7 @@ const toEntry = (row: HistoryRow, machine: Machine, occasion: Occasion): History
     ...{ id, clusterId, nodeId, operationId, reason },
     at: new Date(row.at),
     kind: field === 'LABELS' ? 'LABEL' : field,
+    joinToken: parseTokenKey(row),
     actor: JSON.parse(row.actorJson),
     parentOperationId: parent?.id ?? null,
     summary: summarizeHistoryEntry({ ...described, nodeId, field, change }, occasion),

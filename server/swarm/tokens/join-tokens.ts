@@ -1,6 +1,7 @@
 // Reveals and rotates join tokens. A token is returned only by its own audited mutation and is never stored.
 // https://docs.docker.com/reference/cli/docker/swarm/join-token/
 
+import { hash } from 'node:crypto';
 import * as z from 'zod';
 import type { ResultOf } from '../../../protocol/results.ts';
 import { sh } from '../../../shared/shell-quote.ts';
@@ -14,7 +15,7 @@ import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { readWritableCluster, type SpecDeps } from '../clusters/actions/write-swarm-spec.ts';
 import { anyValue } from '../clusters/changes/attribution.ts';
-import type { TokenRole } from '../clusters/cluster.ts';
+import { type TokenRole, toFingerprint } from '../clusters/cluster.ts';
 import { findCluster } from '../clusters/find.ts';
 import { findMovedManager, warnAboutMovedManager } from '../clusters/health/moved-manager.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
@@ -33,6 +34,8 @@ export const readJoinToken = (
   role: TokenRole,
 ): Promise<ResultOf<'ReadJoinToken'>> =>
   queryManager(deps, clusterId, { kind: 'ReadJoinToken', role: toEngineRole(role) });
+
+export const computeTokenFingerprint = (token: string): string => toFingerprint(hash('sha256', token));
 
 const tokenActionBase = ({ clusters, scopeOf }: SpecDeps) => ({
   namedTargets: ({ cluster, role }: TokenInput) => [

@@ -105,6 +105,7 @@ it('docs/troubleshooting/leaks.md', async () => {
 
   await app.close();
   await checkConsoleExamples('docs/troubleshooting/leaks.md', shell, {
+    section: "## Rotate the server's key",
     varying: [/MCow[\w-]+/, /sha256\/\/\S+/],
   });
   const [pin = '', publicKey] = [/TLS fingerprint +(\S+)/, /public key +(\S+)/].map(

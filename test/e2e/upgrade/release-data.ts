@@ -150,6 +150,19 @@ export const testReleaseData = (
     expect(await readAudit(graphql, { action: 'restored' })).toEqual([]);
   });
 
+  it('finds the refusals of the release, and marks the tokens of its joins as unknown', async () => {
+    const records = await readAudit(graphql);
+    expect(await readAudit(graphql, { isRefused: true, toSeq: (records.at(-1)?.seq ?? 0) + 1 })).toEqual(
+      records.filter(({ phase, outcome }) => phase === 'DENIED' || outcome === 'REFUSED'),
+    );
+    const { joins, unknown } = await graphql(`{
+      joins: nodeHistory(filter: { kinds: [JOINED] }) { edges { node { id action } } }
+      unknown: nodeHistory(filter: { tokenFingerprints: ["unknown"] }) { edges { node { id action } } }
+    }`);
+    expect(unknown.edges.length).toBeGreaterThan(0);
+    expect(unknown.edges).toEqual(joins.edges.filter(({ node }: any) => node.action !== 'initCluster'));
+  });
+
   it('has a readable sentence for each record', async () => {
     const records = await readSummaries(graphql);
     expect(records.map(({ summary }) => summary)).toContainEqual(expect.stringMatching(/^added the label /));

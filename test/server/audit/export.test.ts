@@ -133,6 +133,35 @@ describe(`an export (${enginesLabel})`, () => {
     });
   });
 
+  const readSeqs = async (query: string): Promise<number[]> =>
+    linesOf(await (await get(query)).text()).flatMap(({ kind, seq }) => (kind === 'record' ? seq : []));
+
+  it('has the records of every value of a repeated filter, once and in order', async () => {
+    const expected = await readAuditRecords(system.graphql, { actions: ['renameHost', 'createApiKey'] });
+    const seqs = expected.map(({ seq }) => seq);
+    const both = '?action=createApiKey&action=renameHost';
+    expect(await readSeqs(both)).toEqual(seqs);
+    expect(await readSeqs(`${both}&actor=first admin&actor=First Admin&fromSeq=${seqs[1]}`)).toEqual(
+      seqs.slice(1),
+    );
+    expect(await readSeqs('?actions=renameHost&actions=createApiKey&since=2020-01-01T00:00:00Z')).toEqual(
+      seqs,
+    );
+    expect(await readSeqs('?node=renamed&actions=renameHost')).toEqual(seqs.slice(0, 4));
+    expect(await refused(get('?actions=renameHost,nosuch'))).toEqual({ status: 400, code: 'BAD_USER_INPUT' });
+    expect(await refused(get('?actor=nobody'))).toEqual({ status: 404, code: 'NOT_FOUND' });
+  });
+
+  it('resumes only after a record of this log, and is verifiable with its sentences', async () => {
+    const [, second] = await readAuditRecords(system.graphql);
+    const text = await (await get(`?summary=true&afterSeq=2&afterHash=${second?.hash}`)).text();
+    expect(linesOf(text)[1]).toMatchObject({ kind: 'record', seq: 3, summary: expect.any(String) });
+    expect((await verifyOffline(['--server-key', key(), save('resumed.ndjson', text)])).code).toBe(0);
+    expect(await (await get()).text()).not.toContain('"summary":');
+    for (const query of ['?afterSeq=999999', `?afterSeq=3&afterHash=${second?.hash}`])
+      expect(await refused(get(query)), query).toEqual({ status: 410, code: 'CURSOR_TOO_OLD' });
+  });
+
   it('as CSV no cell is a formula', async () => {
     const response = await get('?format=csv');
     expect(response.headers.get('content-type')).toContain('text/csv');

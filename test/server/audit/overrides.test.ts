@@ -160,11 +160,11 @@ it('lists overrides in skep audit', async () => {
   ]);
 });
 
-it('exports overrides in a last column of the CSV, and filters both formats', async () => {
+it('exports overrides in a column of the CSV, and filters both formats', async () => {
   const csv = (await download('format=csv&overriddenChecks=NO_FAULT_TOLERANCE')).trim().split('\n');
   expect(csv).toEqual([
-    'seq,at,phase,action,outcome,actorKind,actorId,actorName,clusterId,targetsJson,reason,inputJson,changesJson,failureJson,durationMs,requestId,sourceAddress,operationId,previousHash,hash,overriddenChecks',
-    expect.stringMatching(/,OUTCOME,demoteNodes,.*,NO_FAULT_TOLERANCE$/),
+    'seq,at,phase,action,outcome,actorKind,actorId,actorName,clusterId,targetsJson,reason,inputJson,changesJson,failureJson,durationMs,requestId,sourceAddress,operationId,previousHash,hash,overriddenChecks,summary',
+    expect.stringMatching(/,OUTCOME,demoteNodes,.*,NO_FAULT_TOLERANCE,"?demoted .*overrode/),
   ]);
   expect(await download('format=ndjson&hasOverride=true')).toContain('{"kind":"end","records":3}');
   expect(await download('overriddenChecks=NO_SUCH')).toContain('BAD_USER_INPUT');

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { readRecordPages } from '../../../server/audit/export.ts';
 import { type RecordQuery, readRecords } from '../../../server/audit/read-records.ts';
 import { createAudit } from '../../../server/audit/record.ts';
 import { batchSize } from '../../../server/audit/record-batches.ts';
@@ -89,7 +90,8 @@ const findExpected = (rows: Rows, { filter, scope, above, below, order, take }: 
   const matches = rows.filter(
     ({ record, stack, targetIds, overridden }) =>
       is(filter?.cluster, record.clusterId) &&
-      is(filter?.actor, record.actorId) &&
+      (is(filter?.actor, record.actorId) || filter?.createdKeys?.includes(record.actorId)) &&
+      is(filter?.isRefused, record.phase === 'DENIED') &&
       is(filter?.action, record.action) &&
       is(filter?.outcome, record.outcome) &&
       is(filter?.operation, record.operationId) &&
@@ -126,6 +128,8 @@ const anyQuery: fc.Arbitrary<RecordQuery> = fc.record({
     cluster: rarelyOneOf(clusters),
     stack: rarelyOneOf(stackFilters),
     actor: rarelyOneOf(actors),
+    createdKeys: fc.subarray(['key-3', 'key-idle']),
+    isRefused: rarely(fc.boolean()),
     action: rarelyOneOf(actions),
     actions: rarely(fc.subarray([...actions])),
     outcome: rarelyOneOf(['FAILED', 'CANCELLED']),
@@ -173,6 +177,21 @@ it('has the records that match the whole filter, within scope and bounds, comple
     }),
     { numRuns: 500 },
   );
+
+  // An export merges the pages of several filters, which overlap and advance at different speeds.
+  const filters = [
+    { actor: 'key-1' },
+    { target: 'node-rare' },
+    { action: 'drainNodes' },
+    { actor: 'key-idle' },
+  ];
+  const exported: number[] = [];
+  for await (const page of readRecordPages(db, { filters, scope: null, afterSeq: 10, toSeq: 7_000 }))
+    exported.push(...page.map(({ seq }) => seq));
+  const matches = filters.flatMap((filter) =>
+    findExpected(rows, { ...all, filter, above: 10, below: 7_001, take: recordCount }),
+  );
+  expect(exported).toEqual([...new Set(matches.map(({ seq }) => seq))].sort((a, b) => a - b));
 });
 
 it('finds the records of a period after the clock has jumped, and reads only the blocks that may have one', async () => {
@@ -214,6 +233,9 @@ describe.skipIf(postgresLacks('EXPLAIN QUERY PLAN'))('a page is found by an inde
     const plans: [RecordQuery['filter'], RegExp][] = [
       [{}, /^SEARCH record USING INTEGER PRIMARY KEY \(rowid>\? AND rowid<\?\)/],
       [{ target: 'node-1' }, /AuditTarget_targetId_seq_idx \(targetId=\? AND seq>\? AND seq<\?\)/],
+      [{ isRefused: true }, /AuditTarget_targetId_seq_idx \(targetId=\? AND seq>/],
+      [{ rotatedTokens: ['MANAGER'], actor: 'key-1' }, /AuditTarget_targetId_seq_idx \(targetId=\? AND seq>/],
+      [{ actor: 'key-idle', createdKeys: ['key-2'] }, /AuditRecord_actorId_seq_idx \(actorId=\? AND seq>/],
       [{ hasOverride: true }, /AuditTarget_targetId_seq_idx \(targetId=\? AND seq>/],
       [
         { overriddenChecks: ['PORT_BLOCKED'], actor: 'key-1' },

@@ -7,7 +7,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { useHasWholeCluster, usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Choice } from '../ui/field.tsx';
+import { Checkbox, Choice } from '../ui/field.tsx';
 import { matchesQuery } from '../ui/filter.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
@@ -27,7 +27,7 @@ type RecordGroup = {
   title: string;
   phases?: readonly AuditPhase[];
   /** The server applies this filter, so it finds rare records in the whole log. */
-  hasOverride?: true;
+  filter?: Pick<AuditFilter, 'hasOverride' | 'isRefused' | 'rotatedTokens'>;
   includes?: (record: AuditRecord) => boolean;
 };
 
@@ -51,7 +51,9 @@ const groups: readonly RecordGroup[] = [
   { id: 'keys', title: 'API keys', includes: ({ actor }) => actor.kind === 'API_KEY' },
   { id: 'outside', title: 'Outside Skep', includes: ({ actor }) => actor.kind === 'EXTERNAL' },
   { id: 'failed', title: 'Failed', includes: ({ outcome }) => outcome !== null && outcome !== 'SUCCEEDED' },
-  { id: 'overrides', title: 'Overrides', hasOverride: true },
+  { id: 'refused', title: 'Refused', phases: ['OUTCOME', 'DENIED'], filter: { isRefused: true } },
+  { id: 'overrides', title: 'Overrides', filter: { hasOverride: true } },
+  { id: 'rotations', title: 'Token rotations', filter: { rotatedTokens: ['WORKER', 'MANAGER'] } },
   outageGroup,
   {
     id: 'access',
@@ -74,13 +76,18 @@ const filterParams = [
   'to',
 ] as const;
 
-const toAuditFilter = (search: URLSearchParams, { phases, hasOverride }: RecordGroup): AuditFilter => {
+/** Returns the conditions that the list and the export share. */
+const toConditions = (search: URLSearchParams, { filter }: RecordGroup): AuditFilter => ({
+  ...Object.fromEntries(filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name)]] : []))),
+  ...(search.get('actor') && search.get('keys') && { includeCreatedKeys: true }),
+  ...filter,
+});
+
+const toAuditFilter = (search: URLSearchParams, group: RecordGroup): AuditFilter => {
   const requestedPhases = search.get('phase')?.split(',') as AuditPhase[] | undefined;
-  const entries = filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name)]] : []));
   return {
-    ...Object.fromEntries(entries),
-    hasOverride,
-    phase: requestedPhases ?? [...(phases ?? ['OUTCOME', 'OBSERVED'])],
+    ...toConditions(search, group),
+    phase: requestedPhases ?? [...(group.phases ?? ['OUTCOME', 'OBSERVED'])],
   };
 };
 
@@ -92,6 +99,7 @@ export default () => {
   const [search, setSearch] = useSearchParams();
   const [text, setText] = useQueryParam('text');
   const [groupId, setGroupId] = useQueryParam('show');
+  const [withKeys, setWithKeys] = useQueryParam('keys');
   const checkPermission = usePermission();
   const hasWholeCluster = useHasWholeCluster();
   const openDialog = useDialog();
@@ -142,13 +150,18 @@ export default () => {
   const visibleOutages = loadedOutages.filter((outage) =>
     matchesQuery(`${outage.summary} ${outage.node ? 'outage' : 'gap'}`, text),
   );
+  // The text only searches the loaded records, but the server finds an actor in the whole log.
+  const filterByTypedActor = (): void =>
+    setSearch((previous) => {
+      const { text: _, ...others } = Object.fromEntries(previous);
+      return { ...others, actor: text.trim(), keys: '1' };
+    });
   const getExportUrl = (format: string): string => {
-    const params = new URLSearchParams(
-      filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name) ?? '']] : [])),
-    );
-    if (group.hasOverride) params.set('hasOverride', 'true');
-    params.set('format', format);
-    return `/audit/export?${params}`;
+    const conditions = Object.entries(toConditions(search, group)).map(([name, value]) => [
+      name,
+      String(value),
+    ]);
+    return `/audit/export?${new URLSearchParams([...conditions, ['format', format]])}`;
   };
   return (
     <Page
@@ -201,6 +214,16 @@ export default () => {
           <Button icon="close" onClick={() => setSearch({})}>
             {formatFilterLabel(activeFilters[0], search.get(activeFilters[0]) ?? '', records)}
           </Button>
+        )}
+        {text.trim() !== '' && hasRecords && (
+          <Button onClick={filterByTypedActor}>Filter by this user or key</Button>
+        )}
+        {search.get('actor') && (
+          <Checkbox
+            label="Include the keys they created"
+            isOn={withKeys !== ''}
+            onChange={(isOn) => setWithKeys(isOn ? '1' : null)}
+          />
         )}
       </search>
       <ErrorList errors={errors} onRetry={reload} />

@@ -16,7 +16,8 @@ const findName = (filter: string, value: string, records: readonly AuditRecord[]
 export const formatFilterLabel = (filter: string, value: string, records: readonly AuditRecord[]): string => {
   const name =
     filter === 'actor'
-      ? records[0]?.actor.name
+      ? (records.find(({ actor }) => actor.actorId === value)?.actor.name ??
+        (isId(value) ? undefined : value))
       : findName(
           filter,
           value,

@@ -45,6 +45,15 @@ const Steps = ({ steps }: { steps: readonly { id: string; at: string; summary: s
     </details>
   );
 
+type JoinTokenFields = { tokenFingerprint: string | null; isTokenUnknown: boolean };
+
+const JoinToken = ({ entries }: { entries: readonly JoinTokenFields[] }) => {
+  const join = entries.find(({ tokenFingerprint, isTokenUnknown }) => tokenFingerprint || isTokenUnknown);
+  return (
+    join && <p className="small quiet">Fingerprint of the join token: {join.tokenFingerprint ?? 'unknown'}</p>
+  );
+};
+
 /** @param id the id of a node or host, also of one that is gone. */
 export const MachineTimeline = ({ id, node }: { id: string; node: NodeDetails | null }) => {
   const [rowCount, setRowCount] = useState(firstRowCount);
@@ -97,7 +106,12 @@ export const MachineTimeline = ({ id, node }: { id: string; node: NodeDetails | 
                 key={`${item.type} ${item.id}`}
                 at={item.at}
                 reason={item.reason}
-                below={<Steps steps={item.steps} />}
+                below={
+                  <>
+                    <JoinToken entries={[item, ...item.steps]} />
+                    <Steps steps={item.steps} />
+                  </>
+                }
                 end={item.operationId && <Link href={`/activity/${item.operationId}`}>Details</Link>}
               >
                 {formatActor(item.actor)} {item.summary}

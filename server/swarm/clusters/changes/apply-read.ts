@@ -12,6 +12,7 @@ import { followRotation } from './ca-rotation.ts';
 import type { NodeDifference } from './compare.ts';
 import { compareNodes, differs } from './compare.ts';
 import type { GapRecovery } from './gap-recovery.ts';
+import { type JoinTokenTracker, retractTokensOfRecentJoins } from './join-token-tracker.ts';
 import { findLineJoin } from './line-joins.ts';
 import type { NodeAttribution } from './node-attribution.ts';
 import { type createNodeAttributor, findHostId, listJoinChanges } from './node-attribution.ts';
@@ -35,6 +36,7 @@ export type ClusterSnapshot = {
 
 export type ApplyReadDeps = Pick<ClusterDeps, 'hosts' | 'audit' | 'clock'> & {
   gapRecovery: GapRecovery;
+  joinTokens: JoinTokenTracker;
   attributor: ReturnType<typeof createNodeAttributor>;
   /** When nodes were read individually. An entry is removed once a list that started later is published. */
   nodeReadTimes: Map<string, Date>;
@@ -63,6 +65,7 @@ export const applyRead = async (
   const attribution = await loadAttribution(tx, before.id, before.observedAt, snapshot);
   const update: ListUpdate = { ...transaction, nodes, attribution, seenAt: ended };
 
+  retractTokensOfRecentJoins(tx.$sql, before, observation.swarm);
   const missed = acceptsOlder ? null : await gapRecovery.record(tx, emit, before, nodes, snapshot);
   const { replayed, remaining } = replayMissedChanges(before.nodes, differences, missed?.changes ?? []);
   for (const difference of replayed) await recordNodeDifference(deps, update, difference, alreadyRecorded);
@@ -112,7 +115,7 @@ const attributeDifference = async (
     const join =
       attribution.explainJoin(findHostId(hosts, node.id)) ??
       (await findLineJoin(tx.$sql, hosts, before, node));
-    recordLateJoin(tx.$sql, hosts, { clusterId: before.id, node, at: clock.now() }, join);
+    recordLateJoin(tx.$sql, deps, { clusterId: before.id, node, at: clock.now() }, join);
   }
   const cause = attributor.attributeNode(difference, attribution, before);
   if (kind === 'ADDED') nodes.set(node.id, { ...node, unexplained: cause.undecided });
@@ -135,7 +138,7 @@ const explainLateJoin = async (
   if (!expected && !byInstallCommand?.isFinal && attributor.mayBelongToJoin(node.id, attribution)) return;
   const join = expected ?? byInstallCommand;
   nodes.set(node.id, { ...node, unexplained: false });
-  recordLateJoin(tx.$sql, hosts, { clusterId: before.id, node, at: clock.now() }, join);
+  recordLateJoin(tx.$sql, deps, { clusterId: before.id, node, at: clock.now() }, join);
   if (!join)
     await auditExternalChange(deps, update, 'nodeAdded', {
       target: { kind: 'NODE', id: node.id, name: node.hostname },

@@ -34,6 +34,8 @@ export type EntryDetails = JoinSettings & {
   isSuperseded?: true;
   /** The action of the operation whose change a cancellation reverted. */
   cancelledAction?: string;
+  /** The fingerprint of the token of a join, if it is known. It is stored only in the column `labelKey`. */
+  tokenFingerprint?: string | undefined;
 };
 
 export type NewEntry = {
@@ -74,13 +76,34 @@ export const toIndexedValue = (value: string): string =>
 export const toJoinValue = ({ role, availability }: JoinSettings): string =>
   toIndexedValue(`joined:${role ?? ''}:${availability ?? ''}`);
 
+export const unknownToken = 'unknown';
+const tokenKeyPrefix = 'token:';
+
+/** A join has no label, so its token uses the column `labelKey` and the index of that column. */
+export const toTokenKey = (fingerprint: string): string => `${tokenKeyPrefix}${fingerprint}`;
+
+/** Returns a fingerprint or `unknownToken`, or null if the entry is no join with a token. */
+export const parseTokenKey = ({
+  field,
+  labelKey,
+}: {
+  field: string;
+  labelKey: string | null;
+}): string | null => (field === 'JOINED' && labelKey !== null ? labelKey.slice(tokenKeyPrefix.length) : null);
+
+/** These make a host a member without a join token. */
+const tokenlessActions: readonly string[] = ['initCluster', 'recoverCluster'];
+
 const toChangeColumns = ({ change, cause, details = {} }: NewEntry) => {
   if (typeof change === 'string')
     return {
       field: change,
       changeJson: JSON.stringify({ path: 'membership', old: null, new: details.role ?? null }),
       isInternal: false,
-      labelKey: null,
+      labelKey:
+        change === 'JOINED' && !tokenlessActions.includes(cause.action ?? '')
+          ? toTokenKey(details.tokenFingerprint ?? unknownToken)
+          : null,
       newValue: change === 'JOINED' ? toJoinValue(details) : null,
     };
   const field = toSetting(change);
@@ -115,7 +138,7 @@ export const insertHistoryEntry = (
     ...toChangeColumns(entry),
     actorJson: JSON.stringify(actor),
     actorId: actor.id,
-    detailsJson: details ? JSON.stringify(redact(details)) : null,
+    detailsJson: details ? JSON.stringify(redact({ ...details, tokenFingerprint: undefined })) : null,
   };
   const columns = Object.keys(row);
   sql.run(
@@ -161,6 +184,20 @@ export const correctJoinSettings = (sql: PreparedWrite, nodeId: string, settings
   sql.run(
     'UPDATE "NodeChange" SET "detailsJson" = ?, "newValue" = ? WHERE "nodeId" = ? AND "field" = ? AND "action" = ?',
     [JSON.stringify(redact(settings)), toJoinValue(settings), nodeId, 'JOINED', 'joinHosts'],
+  );
+
+/** Marks the token of the joins with docker since a time as unknown, if it is this one. */
+export const retractJoinTokens = (sql: PreparedWrite, fingerprint: string, since: Date): void =>
+  sql.run(
+    'UPDATE "NodeChange" SET "labelKey" = ? WHERE "labelKey" = ? AND "at" >= ? AND "field" = ? AND "operationId" IS NULL',
+    [toTokenKey(unknownToken), toTokenKey(fingerprint), since, 'JOINED'],
+  );
+
+/** Versions up to 0.6.0 recorded no tokens. */
+export const markEarlierJoinTokensUnknown = async (sql: PreparedWrite): Promise<void> =>
+  sql.run(
+    `UPDATE "NodeChange" SET "labelKey" = ? WHERE "field" = ? AND "labelKey" IS NULL AND COALESCE("action", '') NOT IN (${tokenlessActions.map(() => '?').join()})`,
+    [toTokenKey(unknownToken), 'JOINED', ...tokenlessActions],
   );
 
 /** The row is only hidden, so that its id is not used again. */

@@ -8,6 +8,7 @@ import type { ClusterDeps } from '../deps.ts';
 import type { Attribution } from './attribution.ts';
 import { isUserChange, type NodeDifference } from './compare.ts';
 import { externalCause } from './history-entry.ts';
+import type { JoinTokenTracker } from './join-token-tracker.ts';
 import { type AttributedChange, describeJoin } from './node-changes.ts';
 import type { PinWrites } from './pin-writes.ts';
 
@@ -39,9 +40,11 @@ export const createNodeAttributor = ({
   hosts,
   wasOmittedFromFirstRead,
   pinWrites,
+  joinTokens,
   clock,
 }: Pick<ClusterDeps, 'hosts' | 'clock'> & {
   pinWrites: PinWrites;
+  joinTokens: JoinTokenTracker;
   wasOmittedFromFirstRead: (nodeId: string) => boolean;
 }) => {
   const unreportedSince = new LRUCache<string, number>({ max: maxUnreportedNodes });
@@ -65,12 +68,16 @@ export const createNodeAttributor = ({
     const unattributed = { operationId: null, undecided: false, external: [], entries: [] };
     const join = attribution.explainJoin(findHostId(hosts, node.id));
     if (join)
-      return { ...unattributed, operationId: join.cause.operationId, entries: [describeJoin(node, join)] };
+      return {
+        ...unattributed,
+        operationId: join.cause.operationId,
+        entries: [describeJoin(node, join, joinTokens)],
+      };
     if (isUnfinishedJoin(node)) return { ...unattributed, undecided: true };
     if (wasOmittedFromFirstRead(node.id) || cluster.swarm === null)
       return { ...unattributed, isDiscovered: true };
     if (mayBelongToJoin(node.id, attribution)) return { ...unattributed, undecided: true };
-    const entries = [describeJoin(node, { cause: externalCause })];
+    const entries = [describeJoin(node, { cause: externalCause }, joinTokens)];
     return { ...unattributed, external: listJoinChanges(node), entries };
   }
 

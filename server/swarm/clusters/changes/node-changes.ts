@@ -11,6 +11,7 @@ import {
   type NewEntry,
   readCauses,
 } from './history-entry.ts';
+import type { JoinTokenTracker } from './join-token-tracker.ts';
 import { parseJoinedAt } from './removed-nodes.ts';
 
 export type AttributedChange = Pick<NewEntry, 'change' | 'cause' | 'details'>;
@@ -29,7 +30,16 @@ export const pickUserFields = ({
 export const describeJoin = (
   node: ObservedNode,
   { cause, details }: { cause: Cause; details?: EntryDetails | undefined },
-): AttributedChange => ({ change: 'JOINED', cause, details: { ...pickUserFields(node), ...details } });
+  joinTokens?: JoinTokenTracker,
+): AttributedChange => ({
+  change: 'JOINED',
+  cause,
+  details: {
+    ...pickUserFields(node),
+    ...details,
+    tokenFingerprint: joinTokens?.identify(node.id, details?.tokenFingerprint),
+  },
+});
 
 export const recordNodeChanges = (
   sql: PreparedWrite,
@@ -58,7 +68,7 @@ export const recordNodeChanges = (
  */
 export const recordLateJoin = (
   sql: PreparedWrite,
-  hosts: HostLookup,
+  { hosts, joinTokens }: { hosts: HostLookup; joinTokens: JoinTokenTracker },
   { clusterId, node, at: now }: Subject,
   join: JoinExplanation | null,
 ): void => {
@@ -66,7 +76,7 @@ export const recordLateJoin = (
   const appearedAtMs = Math.max(Date.parse(node.joinedAt) || 0, (join?.sentAt ?? now).getTime());
   const at = new Date(Math.min(appearedAtMs, now.getTime()));
   recordNodeChanges(sql, hosts, { clusterId, node, at }, [
-    describeJoin(node, join ?? { cause: externalCause }),
+    describeJoin(node, join ?? { cause: externalCause }, joinTokens),
   ]);
 };
 

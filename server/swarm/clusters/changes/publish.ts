@@ -19,6 +19,7 @@ import {
   markUnchangedNodes,
 } from './compare.ts';
 import type { GapRecovery } from './gap-recovery.ts';
+import { createJoinTokenTracker } from './join-token-tracker.ts';
 import { createNodeAttributor } from './node-attribution.ts';
 import type { PinWrites } from './pin-writes.ts';
 import { recordNodeDifference } from './record-differences.ts';
@@ -65,15 +66,17 @@ export const createClusterPublisher = ({
   pinWrites: PinWrites;
 }): ClusterPublisher => {
   const { omitUnnamedNodes, wasOmittedFromFirstRead } = createUnnamedNodeFilter(clock);
-  const attributor = createNodeAttributor({ hosts, wasOmittedFromFirstRead, pinWrites, clock });
+  const joinTokens = createJoinTokenTracker();
+  const attributor = createNodeAttributor({ hosts, wasOmittedFromFirstRead, pinWrites, joinTokens, clock });
   const nodeReadTimes = new Map<string, Date>();
-  const deps: ApplyReadDeps = { hosts, audit, clock, gapRecovery, attributor, nodeReadTimes };
+  const deps: ApplyReadDeps = { hosts, audit, clock, gapRecovery, joinTokens, attributor, nodeReadTimes };
 
   const publishList: ClusterPublisher['list'] = async (read) => {
     const { clusterId, began, hostId } = read;
     await markUnchangedNodes(clusters.find(clusterId)?.nodes ?? new Map(), read.observation.nodes);
     const cached = clusters.find(clusterId);
     if (!cached || cached.dissolvedAt) return;
+    joinTokens.observe(cached, read.observation, began);
     const observation = { ...read.observation, nodes: omitUnnamedNodes(read.observation, cached) };
     const snapshot = { ...read, observation };
     if (isUnchanged(hosts, cached, snapshot)) {

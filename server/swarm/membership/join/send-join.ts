@@ -11,7 +11,7 @@ import { getCurrentQuorum } from '../../clusters/health/quorum.ts';
 import type { Availability, NodeObservation } from '../../clusters/observe/observation.ts';
 import { toEngineAvailability } from '../../nodes/availability.ts';
 import { confirmWrites } from '../../nodes/confirm-writes.ts';
-import { readJoinToken } from '../../tokens/join-tokens.ts';
+import { computeTokenFingerprint, readJoinToken } from '../../tokens/join-tokens.ts';
 import type { MembershipDeps } from '../deps.ts';
 import { checkNoLeftoverTasks } from '../leftover-tasks.ts';
 import { explainJoinError, listJoinManagers } from './join-managers.ts';
@@ -80,7 +80,11 @@ export const createSendJoin = (deps: MembershipDeps, run: Run, plan: JoinPlan): 
     }
     const managers = listJoinManagers(nodes);
     const startsDrained = labels.length > 0 || isInstallLine(run.operation.actor);
-    const details: ExpectationDetails = { availability, labels: toLabelMap(labels) };
+    const details: ExpectationDetails = {
+      availability,
+      labels: toLabelMap(labels),
+      tokenFingerprint: computeTokenFingerprint(token),
+    };
     await beforeSend?.();
     const { outcome, result } = await changeHost(deps.commands, {
       run,

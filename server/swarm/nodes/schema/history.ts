@@ -1,8 +1,6 @@
 // The nodeHistory query.
 
-import { formatActor } from '../../../../shared/activity/describe-record.ts';
 import { toLabelList } from '../../../../shared/labels.ts';
-import { externalActor } from '../../../audit/actor.ts';
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
@@ -10,6 +8,9 @@ import { nodeFilterField } from '../../../graphql/node-filter.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { findVisibleOperation } from '../../../operations/schema/visible-operations.ts';
+import { invalidInput } from '../../../platform/failure.ts';
+import { unknownToken } from '../../clusters/changes/history-entry.ts';
+import { toFingerprint } from '../../clusters/cluster.ts';
 import type { HistoryEntry, HistoryKind } from '../history.ts';
 import type { HistoryFilter, HistoryPosition } from '../history-query.ts';
 import { AvailabilityEnum } from './enums.ts';
@@ -41,6 +42,9 @@ const NodeHistoryFilter = builder.inputType('NodeHistoryFilter', {
     labelKeys: t.stringList({ description: `Changes of any of these labels; at most ${maxValues}.` }),
     newValues: t.stringList({
       description: `Any of these roles, availabilities or values of labels, in any letter case; at most ${maxValues}. \`["drain", "manager"]\` finds all drains and promotions, and the nodes that joined drained or as managers.`,
+    }),
+    tokenFingerprints: t.stringList({
+      description: `Joins with any of these join tokens; at most ${maxValues}. Add \`${unknownToken}\` for the joins with \`isTokenUnknown\`, which may have used the token too.`,
     }),
     actors: t.stringList({
       description: `Any of these keys or users, by id or name, or \`external\` for changes with docker; at most ${maxValues}.`,
@@ -88,6 +92,17 @@ const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').
       description:
         'For JOINED, the labels with which the node joined. Each one that Skep sets is also an entry.',
       resolve: ({ details: { labels } }) => labels && toLabelList(labels),
+    }),
+    tokenFingerprint: t.string({
+      nullable: true,
+      description:
+        'For JOINED, the `fingerprint` of the join token: the first 12 hex digits of its SHA-256. Null if it is unknown, or if Skep created or recovered the swarm with this node.',
+      resolve: ({ joinToken }) => (joinToken === unknownToken ? null : joinToken),
+    }),
+    isTokenUnknown: t.boolean({
+      description:
+        'Whether this is a join whose token Skep cannot know: one with docker during a gap or within seconds of a rotation, one from before Skep knew the cluster, or one that Skep 0.6.0 or earlier recorded. A rotation right after a join with docker can still make it true.',
+      resolve: ({ joinToken }) => joinToken === unknownToken,
     }),
     forced: t.boolean({
       nullable: true,
@@ -157,22 +172,37 @@ const resolveActorIds = async (
   scope: Scope,
 ): Promise<string[]> => {
   const ids: string[] = [];
-  for (const actor of new Set(actors)) {
-    // A leave with docker has no audit record, so the audit log may not know this actor.
-    const isExternal = [externalActor.id, externalActor.name, formatActor(externalActor)].some(
-      (name) => name.toLowerCase() === actor.toLowerCase(),
-    );
-    ids.push(isExternal ? externalActor.id : (await context.resolveAuditFilter({ actor }, scope)).actor);
-  }
+  for (const actor of new Set(actors)) ids.push((await context.resolveAuditFilter({ actor }, scope)).actor);
   return ids;
+};
+
+/** The error does not quote the value, which may be the token itself. */
+const parseTokenFingerprint = (text: string): string => {
+  const value = text.trim().toLowerCase();
+  if (value === unknownToken) return value;
+  if (/^[\da-f]{12,64}$/.test(value)) return toFingerprint(value);
+  throw invalidInput(
+    'filter.tokenFingerprints',
+    'this is not the fingerprint of a join token',
+    `use the first 12 hex digits of the token’s SHA-256, or ${unknownToken}`,
+  );
 };
 
 const resolveFilter = async (
   context: Context,
-  { cluster, node, machines, actors, kinds, ...rest }: typeof NodeHistoryFilter.$inferInput,
+  {
+    cluster,
+    node,
+    machines,
+    actors,
+    kinds,
+    tokenFingerprints,
+    ...rest
+  }: typeof NodeHistoryFilter.$inferInput,
 ): Promise<HistoryFilter> => {
   for (const [field, values] of Object.entries({
     actors,
+    tokenFingerprints,
     labelKeys: rest.labelKeys,
     newValues: rest.newValues,
   }))
@@ -183,6 +213,7 @@ const resolveFilter = async (
   return {
     ...rest,
     clusterIds,
+    joinTokens: tokenFingerprints?.map(parseTokenFingerprint),
     machineIds: await listMachineIds(context, { node, machines, cluster: clusterId }, clusterIds),
     actorIds: actors && (await resolveActorIds(context, actors, scope)),
     fields: kinds?.map((kind) => (kind === 'LABEL' ? 'LABELS' : kind)),
