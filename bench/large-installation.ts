@@ -20,7 +20,7 @@ const cacheFolder = fileURLToPath(new URL('./.data', import.meta.url));
 const migrationsFolder = fileURLToPath(new URL('../prisma/migrations', import.meta.url));
 export const clusterId = 'c'.repeat(25);
 
-const listNodeIds = (count: number): string[] =>
+export const listNodeIds = (count: number): string[] =>
   Array.from({ length: count }, (_, index) => `node${String(index).padStart(21, '0')}`);
 
 /** The log also has this many nodes that are gone. They are numbered after the current ones. */
@@ -43,6 +43,9 @@ const createChange: CreateChange = ({ action, actor, seq }) => {
   return actor === 0 ? label : (settings[action ?? ''] ?? label);
 };
 
+/** A million records have about 12,000 refusals, but none of the busiest key. */
+const isRefused = ({ actor, seq }: { actor: number; seq: number }): boolean => actor > 0 && seq % 4 === 1;
+
 /** @returns a folder with `data` and `admin-key`. */
 const getCachedAuditLog = async (
   { log }: MeasureContext,
@@ -60,16 +63,18 @@ const getCachedAuditLog = async (
     mkdirSync(dataDir, { recursive: true, mode: 0o700 });
     log(`writing ${records} audit records into ${dir}, once`);
     const nodes = listNodeIds(hosts + formerNodeCount);
-    await writeAuditLog(dataDir, records, { nodes, clusters: [clusterId], createChange });
+    await writeAuditLog(dataDir, records, { nodes, clusters: [clusterId], createChange, isRefused });
   }
   const server = await startServer({ dir });
   try {
     if (!isWritten) writeFileSync(keyFile, server.adminKey, { mode: 0o600 });
     const startedAt = performance.now();
     const isIndexed = () =>
-      ['the audit log', 'the history of joins and removals'].every((subject) =>
-        readFileSync(server.logPath, 'utf8').includes(`${subject} is indexed`),
-      );
+      [
+        'the audit log',
+        'the history of joins and removals',
+        'the history of refusals and token rotations',
+      ].every((subject) => readFileSync(server.logPath, 'utf8').includes(`${subject} is indexed`));
     await until(isIndexed, 'the audit log is indexed', 1_800_000);
     log(`the server indexed them in ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`);
   } finally {

@@ -14,6 +14,7 @@ import {
 import type { Measure, Sample } from '../measure.ts';
 import { startOtherCaller } from '../other-caller.ts';
 import { median } from '../rounds.ts';
+import { fingerprints, seedCreatedKeys, seedJoins } from '../seed-access.ts';
 
 /** The filters in `matching` must find something, and those in `empty` nothing. */
 type Filters = { matching: readonly object[]; empty: readonly object[] };
@@ -37,11 +38,16 @@ const createListings = ({ hosts }: InstallationSize) => {
     filterType: 'AuditFilter',
     selection: 'seq at action outcome actor { name } summary',
   };
+  const nodeHistory = {
+    field: 'nodeHistory',
+    filterType: 'NodeHistoryFilter',
+    selection: 'id at kind hostId machineName reason actor { name } summary',
+  };
+  const { frequent, rare, absent } = fingerprints;
+  const bothTokens = ['WORKER', 'MANAGER'];
   return {
     nodeHistory: {
-      field: 'nodeHistory',
-      filterType: 'NodeHistoryFilter',
-      selection: 'id at kind hostId machineName reason actor { name } summary',
+      ...nodeHistory,
       filters: {
         matching: [
           {},
@@ -62,7 +68,7 @@ const createListings = ({ hosts }: InstallationSize) => {
         ],
         empty: [
           { cluster: absentCluster },
-          { kinds: ['JOINED'] },
+          { kinds: ['LEFT'] },
           { labelKeys: ['absent'] },
           { newValues: ['absent'] },
           { actors: ['external'] },
@@ -113,6 +119,62 @@ const createListings = ({ hosts }: InstallationSize) => {
           { machine: 'worker-7', action: 'updateNodeLabels' },
         ],
         empty: [{ cluster: absentCluster }, { action: 'initCluster' }],
+      },
+    },
+    auditRefused: {
+      ...auditLog,
+      filters: {
+        matching: [
+          { isRefused: true },
+          { isRefused: false },
+          { isRefused: true, cluster: clusterId, to: early },
+          { isRefused: true, actor: 'key-9' },
+        ],
+        empty: [
+          { isRefused: true, actor: 'key-0' },
+          { isRefused: true, cluster: absentCluster },
+          { isRefused: true, phase: ['DENIED'] },
+        ],
+      },
+    },
+    auditRotations: {
+      ...auditLog,
+      filters: {
+        matching: [{ rotatedTokens: ['MANAGER'] }, { rotatedTokens: bothTokens, cluster: clusterId }],
+        empty: [
+          { rotatedTokens: bothTokens, action: 'updateNodeLabels' },
+          { rotatedTokens: bothTokens, isRefused: true },
+          { rotatedTokens: bothTokens, cluster: absentCluster },
+        ],
+      },
+    },
+    auditPerson: {
+      ...auditLog,
+      filters: {
+        matching: [
+          { actor: 'key-1', includeCreatedKeys: true },
+          { actor: 'key-1', includeCreatedKeys: true, isRefused: true },
+          { actor: 'key-49', includeCreatedKeys: true },
+        ],
+        empty: [
+          { actor: 'key-1', includeCreatedKeys: true, action: 'initCluster' },
+          { actor: 'key-49', includeCreatedKeys: true, cluster: absentCluster },
+        ],
+      },
+    },
+    joinTokens: {
+      ...nodeHistory,
+      filters: {
+        matching: [
+          { tokenFingerprints: [frequent] },
+          { tokenFingerprints: [rare, 'unknown'], cluster: clusterId },
+          { tokenFingerprints: [frequent], machines: ['worker-7'] },
+        ],
+        empty: [
+          { tokenFingerprints: [absent] },
+          { tokenFingerprints: [frequent], actors: ['key-0'] },
+          { tokenFingerprints: [frequent], newValues: ['manager'] },
+        ],
       },
     },
     auditScan: {
@@ -190,12 +252,28 @@ export const history: Measure = {
   rows: [
     createRow(
       'nodeHistory',
-      'A page of 50 of 740,000 changes of 5,000 nodes, with a million audit records, p50 of the slowest filter',
+      'A page of 50 of 790,000 changes of 5,000 nodes, with a million audit records, p50 of the slowest filter',
     ),
     createRow('outagePage', 'A page of 50 of 100,000 outages, p50 of the slowest filter'),
     createRow(
       'auditPage',
       'A page of 50 of a million audit records with their summaries, p50 of the slowest filter',
+    ),
+    createRow(
+      'auditRefused',
+      'A page of the refusals among a million audit records, p50 of the slowest filter',
+    ),
+    createRow(
+      'auditRotations',
+      'A page of the token rotations among a million audit records, p50 of the slowest filter',
+    ),
+    createRow(
+      'auditPerson',
+      'A page of what one actor and up to 200 created keys did, among a million audit records, p50 of the slowest filter',
+    ),
+    createRow(
+      'joinTokens',
+      'A page of the joins with one token, among 50,000 joins, p50 of the slowest filter',
     ),
     createRow('auditScan', 'A search of a million audit records by time, p50 of the slowest period'),
     {
@@ -214,7 +292,10 @@ export const history: Measure = {
       (path) => rmSync(path, { recursive: true, force: true }),
     );
     const { adminKey } = await createLargeInstallation(context, dir, size);
-    seedOutages(join(dir, 'data/skep.db'), size.hosts);
+    const databaseFile = join(dir, 'data/skep.db');
+    seedOutages(databaseFile, size.hosts);
+    seedJoins(databaseFile, size.hosts);
+    seedCreatedKeys(databaseFile);
     const server = await context.manage(
       () => startServer({ dir }),
       (started) => started.stop(),

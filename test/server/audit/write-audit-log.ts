@@ -85,7 +85,13 @@ const createDefaultChange: CreateChange = ({ action }) =>
     : { path: 'labels.zone', old: null, new: 'z1' };
 
 /** What the records are about. */
-type Subjects = { nodes: readonly string[]; clusters: readonly string[]; createChange?: CreateChange };
+type Subjects = {
+  nodes: readonly string[];
+  clusters: readonly string[];
+  createChange?: CreateChange;
+  /** Selects the failed operations that were refused. */
+  isRefused?: (operation: { actor: number; seq: number }) => boolean;
+};
 
 /** Yields pairs of INTENT and OUTCOME records. Each pair targets one to three nodes. */
 function* generateRecords(count: number, subjects: Subjects) {
@@ -122,11 +128,12 @@ function* generateRecords(count: number, subjects: Subjects) {
     };
     const change = createChange({ action: common.action, actor, seq: first });
     const changes = nodes.map((node) => ({ ...change, path: `${node}.${change.path}` }));
+    const failedState = subjects.isRefused?.({ actor, seq: first }) ? 'REFUSED' : 'FAILED';
     const phases = [
       { phase: 'INTENT', outcome: null, changesJson: '[]', failureJson: null, durationMs: null },
       {
         phase: 'OUTCOME',
-        outcome: failed ? 'FAILED' : 'SUCCEEDED',
+        outcome: failed ? failedState : 'SUCCEEDED',
         changesJson: JSON.stringify(failed ? [] : changes),
         failureJson: failed ? JSON.stringify(failure) : null,
         durationMs: 20 + randomBelow(5_000),
