@@ -9,6 +9,7 @@ import {
   getRestartDelayMs,
   getServiceKind,
   hasRestartSchedule,
+  isJudgedByHealthCheck,
   needsReplicasToRun,
   restartsAfterSuccess,
 } from '../../../swarm/services/kinds/service-kind.ts';
@@ -36,13 +37,6 @@ type RunProblem = {
   cause: string | null;
   graceMs: number;
 };
-
-/**
- * Such a service may wait for its next run inside its container, as in docs/apps/database-backup.md. Docker shows its
- * task as running only while the health check passes, so that state says more than the task's age.
- */
-const isJudgedByHealthCheck = (service: Service): boolean =>
-  service.healthCheck !== null && getDeclaredKind(service) === 'periodic';
 
 const isFailureOutdated = (
   service: Service,

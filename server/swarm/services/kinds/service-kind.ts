@@ -52,6 +52,13 @@ const readLabel = ({ labels }: KindFields, name: string): string | undefined =>
 export const getDeclaredKind = (service: KindFields): ServiceKind | undefined =>
   serviceKinds.find((kind) => kind === readLabel(service, kindLabel));
 
+/**
+ * Such a service may wait for its next run inside its container, as in docs/apps/database-backup.md. Docker shows its
+ * task as running only while the health check passes, so that state says more than the task's age.
+ */
+export const isJudgedByHealthCheck = (service: KindFields): boolean =>
+  service.healthCheck !== null && getDeclaredKind(service) === 'periodic';
+
 const classifyRestarting = (service: KindFields, tasks: readonly Task[]): Classification => {
   const delayMs = getRestartDelayMs(service);
   if (delayMs < minPeriodMs) return certain('server', 'it is restarted whenever it ends');

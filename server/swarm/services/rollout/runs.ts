@@ -5,7 +5,12 @@ import { kindLabel } from '../../../../shared/kind-settings.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { hasCompleted, isDelayed, type Task } from '../../tasks/tasks.ts';
 import { listStoppedRuns } from '../kinds/run-times.ts';
-import { getDeclaredKind, getServiceKind, hasSchedulerLabel } from '../kinds/service-kind.ts';
+import {
+  getDeclaredKind,
+  getServiceKind,
+  hasSchedulerLabel,
+  isJudgedByHealthCheck,
+} from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import { getRolloutStatus, groupTasksBySlot, hasCrashed, isJob, isUpdating } from './rollout-status.ts';
 
@@ -15,6 +20,8 @@ export type ObservedRuns = { read: ServiceRead; startedIds: ReadonlySet<string> 
 /** A backup may take hours, and the new spec may have made the service a server, so these waits are limited. */
 const runWaitMs = { server: 0, periodic: 60_000, once: 300_000 };
 const maxListedNames = 10;
+/** A health check that may take longer than this is meant to pass only after a run. */
+const maxStartupMs = 600_000;
 
 /** How long a change waits for a run that it started, unless the service has the label `once`. */
 export const getRunWaitMs = (read: ServiceRead): number => {
@@ -29,9 +36,13 @@ const listCurrentSlots = ({ service, tasks, upToDate }: ServiceRead): Task[][] =
   ).values(),
 ];
 
+/** A running task of such a service has finished its run, and waits in its container for the next. */
+const isHealthyAfterRun = ({ service }: ServiceRead): boolean =>
+  isJudgedByHealthCheck(service) && (service.healthCheck?.maxStartMs ?? 0) > maxStartupMs;
+
 /** Lists the running tasks that the change started. Only the first successful run of a slot is awaited. */
 export const listUnfinishedRuns = ({ read, startedIds }: ObservedRuns): Task[] =>
-  listCurrentSlots(read)
+  (isHealthyAfterRun(read) ? [] : listCurrentSlots(read))
     .map((tasks) => tasks.filter(({ id }) => startedIds.has(id)))
     .filter((tasks) => !tasks.some(hasCompleted))
     .flat()

@@ -36,6 +36,32 @@ it.each([
   expect(isSettled(observed) ? listRunWarnings([observed]).map(({ code }) => code) : null).toEqual(warnings);
 });
 
+const periodic = { labels: { 'skep.kind': 'periodic' }, delaySeconds: 1_800 };
+const withStartPeriod = (seconds: number) => ({
+  container: { Healthcheck: { Test: ['CMD', 'check'], StartPeriod: seconds * 1e9 } },
+});
+
+it.each<[string, ServiceOptions, string, string]>([
+  ['is healthy after its backup', withStartPeriod(14_400), 'running 10001 10002', 'CONVERGED'],
+  ['still makes its backup', withStartPeriod(14_400), 'starting 10001 10002', 'PENDING'],
+  ['has an ordinary health check', withStartPeriod(60), 'running 10001 10002', 'RUN_UNFINISHED'],
+  ['has no health check', {}, 'running 10001 10002', 'RUN_UNFINISHED'],
+])('after the monitor time, a periodic task that %s', (_, options, history, state) => {
+  let nowMs = 0;
+  const run = { clock: { monotonicMs: () => nowMs, now: () => changedAt }, resumed: false } as Run;
+  const evaluate = createRolloutEvaluator(
+    run,
+    { deadline: toDate(20_000), previousTaskIds: new Set() },
+    () => null,
+  );
+  const read = buildRead({ ...periodic, ...options }, history);
+  evaluate(read, false);
+  nowMs = 6_000;
+  const verdict = evaluate(read, false);
+  expect(verdict.state).toBe(state);
+  expect(listRunWarnings([verdict])).toHaveLength(state === 'RUN_UNFINISHED' ? 1 : 0);
+});
+
 const [crashed, crashedAgain] = ['failed 0 1', 'failed 1 4, failed 0 1'];
 const job = { mode: 'ReplicatedJob', condition: 'on-failure' };
 
