@@ -66,6 +66,11 @@ export const toConstraint = ({ kind, nodeId }: Pick<TemporaryConstraint, 'kind' 
 export const listConfinementConstraints = ({ excludedNodeIds }: TemporaryConfinement): string[] =>
   excludedNodeIds.map((nodeId) => toConstraint({ kind: 'EXCLUSION', nodeId }));
 
+export const listAddedConstraints = (change: TemporaryChange): string[] => {
+  if (isReplicaChange(change)) return [];
+  return change.kind === 'CONFINEMENT' ? listConfinementConstraints(change) : [toConstraint(change)];
+};
+
 /** Recognizes the spelling of `toConstraint`. A label would prove nothing, because any operator can set one. */
 export const isTemporaryConstraint = (constraint: string): boolean =>
   /^node\.ID[=!]=[a-z0-9]+$/.test(constraint);

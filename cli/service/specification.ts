@@ -2,6 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../shared/json.ts';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
+import {
+  listAddedConstraints,
+  listTemporaryChanges,
+  removeTemporaryChange,
+} from '../../shared/temporary-changes.ts';
 import { usageError } from '../cli-error.ts';
 import { containerSpecPath, getListAtPath, type SpecDraft, setAtPath } from './draft.ts';
 import type { FlagValues } from './flag.ts';
@@ -94,8 +99,15 @@ const diffSpecs = (before: Json, after: Json): [Json, Json] => {
   return [from, spec];
 };
 
+/** The server puts a temporary constraint back unless its label goes too, so that replacing the list keeps it. */
+const endTemporaryChanges = (spec: Json, removedConstraints: readonly string[]): Json =>
+  listTemporaryChanges(spec.Labels)
+    .filter((change) => listAddedConstraints(change).some((text) => removedConstraints.includes(text)))
+    .reduce(removeTemporaryChange, spec);
+
 /** Builds the input of updateService: the old and new values of only the changed fields. */
 export const buildSpecChange = (before: Json, flagValues: FlagValues): { from: Json; spec: Json } => {
-  const [from, spec] = diffSpecs(before, applyFlags('update', before, flagValues));
+  const after = applyFlags('update', before, flagValues);
+  const [from, spec] = diffSpecs(before, endTemporaryChanges(after, flagValues.get('constraint-rm') ?? []));
   return { from, spec };
 };

@@ -1,4 +1,5 @@
 // Builds the commands that tie a service to the nodes with its data: a pin, or a constraint if it cannot have one.
+import { isTemporaryConstraint } from '../../../../shared/temporary-changes.ts';
 import { formatList } from '../../../../shared/wording.ts';
 import type { SkepCommand } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';
@@ -59,7 +60,9 @@ const returnByConstraint = (
   const force = !only || conflicts.length + added.length === 0;
   const flags = { 'constraint-rm': conflicts, 'constraint-add': added, force };
   const constraints = [...service.constraints.filter((text) => !conflicts.includes(text)), ...added];
-  const update = skep.updateService(service.name, flags, { constraints });
+  // A new list of constraints would keep a temporary one, so only the command can remove it.
+  const input = conflicts.some(isTemporaryConstraint) ? undefined : { constraints };
+  const update = skep.updateService(service.name, flags, input);
   return only ? update : chain(skep.labelNodes(label, 'true', listNodeReferences(cluster, targets)), update);
 };
 

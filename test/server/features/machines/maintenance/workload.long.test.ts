@@ -1,6 +1,7 @@
 // Tests how a maintenance protects services: it waits for them, and pins those with local data.
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { addTemporaryChange, toConstraint } from '../../../../../shared/temporary-changes.ts';
 import { readAudit } from '../../../../support/audit-log.ts';
 import { type DrainFixture, localVolume, startDrainFixture } from '../../../../support/drain-fixture.ts';
 import { enginesLabel } from '../../../../support/engines.ts';
@@ -279,6 +280,25 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     spec.TaskTemplate.Placement.Constraints = constraints;
     expect((await lab.inspect('app')).Spec).toEqual(spec);
     expect(await lab.getNodes('app')).toEqual([1, 2]);
+  });
+
+  it('keeps a temporary constraint through --constraint, and removes it with --constraint-rm', async () => {
+    const spec = await lab.create('db', [1]);
+    const affinity = { kind: 'AFFINITY', nodeId: lab.ids[1] ?? '', operationId: 'unknown' } as const;
+    await lab.updateWithDocker('db', (current) =>
+      Object.assign(current, addTemporaryChange(current, affinity)),
+    );
+    const update = async (flags: string) => {
+      expect(await createAdminCli(lab.system)(`service update ${flags} db`)).toMatchObject({ code: 0 });
+      return (await lab.inspect('db')).Spec;
+    };
+    const [own, temporary] = ['node.platform.os==linux', toConstraint(affinity)];
+    expect((await update(`--constraint ${own}`)).TaskTemplate.Placement.Constraints).toEqual([
+      own,
+      temporary,
+    ]);
+    const { TaskTemplate, Labels } = await update(`--constraint-rm ${temporary}`);
+    expect([TaskTemplate.Placement.Constraints, Labels]).toEqual([[own], spec.Labels]);
   });
 
   it('warns of the pin that stays after a cancellation while the node is down', async () => {
