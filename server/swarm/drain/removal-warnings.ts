@@ -20,7 +20,7 @@ import type { WorkloadReader } from '../nodes/workload.ts';
 import { formatRecord } from '../services/data/inventory/record.ts';
 import type { DataTracker } from '../services/data/inventory/tracker.ts';
 import { seemsMovable } from '../services/data/movable.ts';
-import { isCurrentData, isInUse } from '../services/data/protection/used-data.ts';
+import { isCurrentData, isInUse, type UsedDataDeps } from '../services/data/protection/used-data.ts';
 import type { Relocation } from './data-mover.ts';
 import { describePinnedServices, listPinnedServices, type PinnedDeps } from './pinned-services.ts';
 
@@ -71,6 +71,22 @@ const suggestAwaitingNode = ({ hosts }: RemovalDeps, { id, hostname }: NodeObser
   ];
 };
 
+/** Whether removing the node takes data from a service that needs it, which a protected cluster refuses. */
+export const putsDataAtRisk = (
+  deps: UsedDataDeps & Pick<RemovalDeps, 'clusters' | 'hosts' | 'pins'>,
+  cluster: Cluster,
+  node: NodeObservation,
+): boolean => {
+  const isFull = cluster.protection === 'FULL';
+  if (findLeftNodeIds(deps.hosts).has(node.id)) return false;
+  // A Down node may only be rebooting. Removing a manager from before a recovery is a step of that recovery.
+  if (node.status.state === 'DOWN' && (!isFull || isFormerManager(cluster, node) || hasLeft(deps, node.id)))
+    return false;
+  return deps.dataTracker
+    .listInCluster(cluster.id)
+    .some((record) => record.nodeId === node.id && (isFull ? isCurrentData : isInUse)(deps, cluster, record));
+};
+
 const warnAboutStoredData = async (
   deps: RemovalDeps,
   clusterId: string,
@@ -96,26 +112,16 @@ const warnAboutStoredData = async (
       'docker volume ls',
       stepView('NODE_DISK', id),
     );
-    const cluster = requireCluster(deps.clusters, clusterId);
-    const isFull = cluster.protection === 'FULL';
-    const isDown = node.status.state === 'DOWN';
-    const needed = deps.dataTracker
-      .listInCluster(clusterId)
-      .filter((record) => record.nodeId === id && (isFull ? isCurrentData : isInUse)(deps, cluster, record));
-    const isSettled =
-      // A decommission that moves data refuses by itself unless all of it is moved or given up.
-      Boolean(decommission?.relocations) ||
-      findLeftNodeIds(deps.hosts).has(id) ||
-      // A Down node may only be rebooting. Removing a manager from before a recovery is a step of that recovery.
-      (isDown && (!isFull || isFormerManager(cluster, node) || hasLeft(deps, id)));
-    const isNeeded = needed.length > 0;
+    // A decommission that moves data refuses by itself unless all of it is moved or given up.
+    const isAtRisk =
+      !decommission?.relocations && putsDataAtRisk(deps, requireCluster(deps.clusters, clusterId), node);
     const nextSteps =
-      isDown && isNeeded && !isSettled
+      isAtRisk && node.status.state === 'DOWN'
         ? suggestAwaitingNode(deps, node)
         : suggestMovingData(deps, clusterId, [node], decommission);
     return {
       code: 'DATA_STAYS',
-      ...(isNeeded && !isSettled && { dataRisk: 'LEAVES_SWARM' }),
+      ...(isAtRisk && { dataRisk: 'LEAVES_SWARM' }),
       message: `${title}: ${formatNames(data)}. ${advice}`,
       target: id,
       title,

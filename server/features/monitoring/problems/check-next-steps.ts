@@ -28,17 +28,20 @@ import { listStrandedServices } from '../../../swarm/nodes/stranded-services.ts'
 import { formatRecord } from '../../../swarm/services/data/inventory/record.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
 import { postponeActivation } from '../../../swarm/services/data/old-writers.ts';
+import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
 import { warnAboutWaitingTasks } from '../../../swarm/services/data/warnings/waiting-tasks.ts';
 import { getCachedImpactState } from '../../../swarm/services/impact-state.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { Usage } from '../../inspect/usage/usage.ts';
 import { listReportedContainers } from './detect-containers.ts';
 import type { DetectedProblem, Explanation } from './problem.ts';
+import { reviseRefusedRemoval } from './refused-removal.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   db: Database;
   state: SwarmState;
   dataTracker: DataTracker;
+  pins: PinStore;
   usage: Usage;
 };
 /** Most steps need no model, so it is built on first use. */
@@ -178,19 +181,21 @@ const inPlaceFields: readonly string[] = [
   'rollbackConfig',
 ];
 
-const findRisks = async (
-  context: Context,
-  { kind, subject }: DetectedProblem,
-  step: NextStep,
-): Promise<string[]> => {
+const findRemovedNodeId = ({ subject }: DetectedProblem, { calls, view }: NextStep): string | null =>
+  ['decommissionNodes', 'removeNodes'].includes(calls?.[0]?.mutation ?? '')
+    ? (view?.ref ?? subject.id)
+    : null;
+
+const findRisks = async (context: Context, finding: DetectedProblem, step: NextStep): Promise<string[]> => {
+  const { kind, subject } = finding;
   const { mutation, fields = [] } = step.calls?.[0] ?? {};
   // The steps of these problems are about the data, and explain themselves.
   if (['DATA_LEFT_BEHIND', 'STALE_DATA', 'ANONYMOUS_DATA', 'REPLACEMENT_WITHOUT_DATA'].includes(kind))
     return [];
   // The rollback of a pending update keeps the running task.
   if (kind === 'PIN_BLOCKS_TASK') return [];
-  if (mutation === 'decommissionNodes' || mutation === 'removeNodes')
-    return findRemovalRisks(context, { ...subject, id: step.view?.ref ?? subject.id });
+  const removedId = findRemovedNodeId(finding, step);
+  if (removedId) return findRemovalRisks(context, { ...subject, id: removedId });
   const isRollback = mutation === 'rollbackService' || mutation === 'rollbackStack';
   if (isRollback || fields.some((field) => !inPlaceFields.includes(field)))
     return findUpdateRisks(context, subject.id);
@@ -205,6 +210,9 @@ const checkStep = async (context: Context, finding: DetectedProblem, step: NextS
     listReportedContainers(usage.getHostTasks(hosts.findByMember(id)?.id ?? '')),
   );
   if (postponed !== step) return postponed;
+  const removedId = findRemovedNodeId(finding, step);
+  const revised = removedId && reviseRefusedRemoval(context, finding, step, removedId);
+  if (revised) return revised;
   const risks = await findRisks(context, finding, step);
   return risks.length === 0 ? step : { ...step, text: `${step.text} (${risks.join('; ')})` };
 };

@@ -208,11 +208,15 @@ describe('with one manager', () => {
     await createDatabase('lost', lost);
     await powerOff(lost);
     await waitUntilDown(lost);
+    const problems = createProblemLog(swarm.system, skep);
+    expect(await problems.waitForAlternative('NODE_DOWN', getName(lost))).toEqual({
+      text: expect.stringContaining('Protection refuses a decommission'),
+      command: `skep host replace ${getName(lost)} NEW_HOST`,
+    });
     await expectRefusalOnlyIfFull('removeNodes', select(lost), 'PROTECTED_DATA');
     await swarm.succeed('removeNodes', { ...select(lost), ...overriding('PROTECTED_DATA') });
     await lost.host.start();
     await lost.agent.start();
-    const problems = createProblemLog(swarm.system, skep);
     await until(
       async () =>
         (await swarm.system.graphql(`{ host(id: "${lost.hostId}") { status } }`)).host.status === 'CONNECTED',
@@ -230,6 +234,10 @@ describe('with one manager', () => {
     await createDatabase('gone', old);
     const replacement = await system.enrol(await system.replaceMachine(old));
     await waitUntilDown(old);
+    const problems = createProblemLog(system, skep);
+    const { command } = await problems.waitForAlternative('HOST_REPLACED', getName(old));
+    expect(command).toMatch(/^skep decommission \w+ --override protected-data --reason REASON$/);
+    expect(await problems.runStep({ text: '', command: `${command} --dry-run` })).toMatchObject({ code: 0 });
     await swarm.succeed('replaceHost', {
       ...noCluster,
       hostId: old.hostId,
