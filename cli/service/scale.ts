@@ -9,7 +9,7 @@ import { runAction } from '../run-action.ts';
 import { parseCount } from '../values.ts';
 
 export const addServiceScale = (runtime: CliRuntime, service: Command): void => {
-  addSubcommand<{ deadline?: number; detach?: boolean }>(
+  addSubcommand<{ deadline?: number; detach?: boolean; keepRunning?: boolean }>(
     runtime,
     service,
     'scale <service=replicas...>',
@@ -18,7 +18,7 @@ export const addServiceScale = (runtime: CliRuntime, service: Command): void => 
       isAction: true,
       examples: ['service scale web=5 worker=2'],
     },
-    addWaitingFlags,
+    (command) => addWaitingFlags(command).option('--keep-running', 'remove only tasks that wait for a node'),
     async (session, pairs, options) => {
       const services = pairs.map((pair) => {
         const [, name, count] = /^(.+)=(.*)$/.exec(pair) ?? [];
@@ -27,7 +27,8 @@ export const addServiceScale = (runtime: CliRuntime, service: Command): void => 
         return { service: name, replicas: parseCount(count) };
       });
       const { id: cluster } = await resolveCluster(session);
-      const input = { cluster, services, deadlineSeconds: options.deadline, detach: options.detach };
+      const { deadline, detach, keepRunning } = options;
+      const input = { cluster, services, keepRunningTasks: keepRunning, deadlineSeconds: deadline, detach };
       return runAction(session, ScaleServiceDocument, input, options, () =>
         services.map(({ service: name, replicas: formatReplicas }) => `${name} scaled to ${formatReplicas}`),
       );

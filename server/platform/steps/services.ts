@@ -87,6 +87,10 @@ export const serviceCommands = {
     change('scaleService', ['skep service scale', `${service}=${replicas}`], {
       input: { services: [{ service: id, replicas }] },
     }),
+  removeWaitingTasks: (service: string, replicas: number) =>
+    change('scaleService', ['skep service scale --keep-running', `${service}=${replicas}`], {
+      input: { services: [{ service, replicas }], keepRunningTasks: true },
+    }),
   scaleServices: (services: readonly { name: string; replicas: number }[]) =>
     change('scaleService', [
       'skep service scale',

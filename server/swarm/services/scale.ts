@@ -3,7 +3,9 @@
 // https://docs.docker.com/engine/swarm/swarm-tutorial/scale-service/
 
 import * as z from 'zod';
+import { sh } from '../../../shared/shell-quote.ts';
 import { defineAction } from '../../operations/action.ts';
+import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure, invalidInput } from '../../platform/failure.ts';
@@ -26,6 +28,7 @@ import { changeServiceWithVersion, confirmChangedServices } from './record-versi
 import type { RolloutGroup } from './rollout/converge.ts';
 import { createProgressAggregator } from './rollout/progress-aggregator.ts';
 import { isStuck } from './rollout/stuck.ts';
+import { mayStopPlacedTask } from './stranded-tasks.ts';
 
 const inputSchema = z.object({
   cluster: referenceSchema,
@@ -33,6 +36,7 @@ const inputSchema = z.object({
     .array(z.object({ service: referenceSchema, replicas: z.number().int().min(0).max(1_000_000) }))
     .min(1, 'must name at least one service')
     .max(500),
+  keepRunningTasks: optional(z.boolean(), false),
   deadlineSeconds: deadlineSchema,
   detach: detachSchema,
 });
@@ -49,7 +53,7 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       yieldsToRollback: true,
     },
     namedTargets: ({ services }) => services.map(({ service }) => ({ kind: 'SERVICE', name: service })),
-    resolve: async ({ cluster: ref, services, deadlineSeconds, detach }, requester) => {
+    resolve: async ({ cluster: ref, services, keepRunningTasks, deadlineSeconds, detach }, requester) => {
       const cluster = findWritableCluster(deps, ref, requester);
       const found = await Promise.all(
         services.map(async ({ service, replicas }) => ({
@@ -66,6 +70,7 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         plan: {
           clusterId: cluster.id,
           replicas: Object.fromEntries(found.map(({ service, replicas }) => [service.id, replicas])),
+          keepRunningTasks,
           deadlineSeconds,
           detach,
         },
@@ -76,7 +81,8 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
     interrupts: isStuck(deps),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     writes: (_, { targets }) => ({ services: { targets, isEdit: true } }),
-    validate: async ({ clusterId, replicas, deadlineSeconds, detach }, { dryRun, actor, targets }) => {
+    validate: async (plan, { dryRun, actor, targets }) => {
+      const { clusterId, replicas, keepRunningTasks, deadlineSeconds, detach } = plan;
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
       const writes: ServiceWrite[] = [];
@@ -89,6 +95,12 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
             'INVALID_ARGUMENT',
             `${service.name} is not a replicated service`,
             'leave it out',
+          );
+        if (keepRunningTasks && mayStopPlacedTask(read, desiredReplicas))
+          throw new Failure(
+            'IN_USE',
+            `scaling ${service.name} to ${desiredReplicas} could stop a task that runs or is starting`,
+            sh`see whether its tasks still wait: skep service ps ${service.name}`,
           );
         const spec = applyKeepingPin(deps, clusterId, read.stored.spec, (current) => ({
           ...current,

@@ -10,7 +10,7 @@ import { skep } from '../../platform/steps/skep.ts';
 import type { Cause } from '../tasks/task-cause.ts';
 import { hasNotEnded, isEnding, type Task } from '../tasks/tasks.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
-import { isUpdating } from './rollout/rollout-status.ts';
+import { groupTasksBySlot, isUpdating } from './rollout/rollout-status.ts';
 import type { Service } from './swarm-service.ts';
 
 type ServiceTasks = { service: Service; tasks: readonly Task[] };
@@ -51,10 +51,20 @@ export const mayBeStranded = (service: Service, task: Task): boolean =>
   !isUpdating(service) &&
   isDeepStrictEqual((task.spec as TaskSpec).Placement?.Constraints ?? [], service.constraints);
 
-/** Scaling down removes the tasks without a node first (swarmkit orchestrator/replicated/slot.go). */
+/**
+ * Scaling down first removes the slots without a node, and in no fixed order with them those that have two tasks, as
+ * during an update (swarmkit orchestrator/replicated/services.go).
+ */
+export const mayStopPlacedTask = ({ service, tasks }: ServiceTasks, replicas: number): boolean => {
+  const slots = [...groupTasksBySlot(service, tasks.filter(isDesired)).values()];
+  const placed = slots.filter((slot) => slot.some(({ nodeId }) => nodeId !== null));
+  return replicas < placed.length || (replicas < slots.length && placed.some((slot) => slot.length > 1));
+};
+
+/** The waiting tasks may start before the user runs the step, which must then not stop a task in their place. */
 export const explainStrandedTask = (clusterId: string, read: ServiceTasks): Cause => {
   const { name, replicas } = read.service;
-  const scaleTo = (count: number) => skep.scaleService(name, Math.max(count, 0));
+  const placedCount = Math.max((replicas ?? 0) - countWaitingReplicas(read), 0);
   const summary = 'Docker no longer tries to start its waiting task';
   return {
     summary,
@@ -63,7 +73,7 @@ export const explainStrandedTask = (clusterId: string, read: ServiceTasks): Caus
       ? mutationStep('Replace the waiting task', skep.forceUpdate(name), clusterId)
       : mutationStep(
           'Scale down and up again, which replaces only the waiting tasks',
-          chain(scaleTo((replicas ?? 0) - countWaitingReplicas(read)), scaleTo(replicas ?? 0)),
+          chain(skep.removeWaitingTasks(name, placedCount), skep.scaleService(name, replicas ?? 0)),
           clusterId,
         ),
   };

@@ -86,6 +86,9 @@ operationMutation(scaleServiceMutation, {
   fields: (t) => ({
     cluster: t.id({ required: true }),
     services: t.field({ type: [ServiceScaleInput], required: true }),
+    keepRunningTasks: t.boolean({
+      description: 'Removes only tasks that wait for a node. Refuses with IN_USE if another task could stop.',
+    }),
     ...deadlineFields(t),
     ...detachFields(t),
   }),

@@ -177,12 +177,22 @@ describe(`a service that is changed while it waits for a node, on ${enginesLabel
     );
     expect(output).toContain('(TASKS_MAY_STAY_PENDING)');
     const { nextStep } = await waitForCause();
-    expect(nextStep.command).toBe(`skep service scale ${name}=1 && skep service scale ${name}=2`);
+    expect(nextStep.command).toBe(
+      `skep service scale --keep-running ${name}=1 && skep service scale ${name}=2`,
+    );
     expect(await swarm.problems.runStep(nextStep)).toMatchObject({ code: 0 });
     expect(await swarm.listRunning(name)).toEqual([
       kept,
       { id: expect.any(String), hostname: drained.hostname },
     ]);
+
+    // The step is outdated now, as it is if the waiting task starts before the user runs it.
+    const running = await swarm.listRunning(name);
+    expect(await swarm.problems.runStep(nextStep)).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('could stop a task'),
+    });
+    expect(await swarm.listRunning(name)).toEqual(running);
   });
 
   it('does not repeat the finished run of a one-time service', async () => {
