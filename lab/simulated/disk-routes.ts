@@ -78,7 +78,7 @@ export const getDiskUsage = (engine: Engine): JsonObject => ({
 export const deleteContainer = (engine: Engine, id: string): undefined => {
   const [name, plain] = findPlainContainer(engine, id) ?? [];
   const found = listDiskContainers(engine).find(
-    (container) => getString(container, 'Id') === (plain?.id ?? id),
+    (container) => getString(container, 'Id') === (plain?.id ?? id) || String(container.Names) === `/${id}`,
   );
   if (!found) throw new ApiError(404, `No such container: ${id}`);
   if (getString(found, 'State') === 'running')
@@ -86,7 +86,7 @@ export const deleteContainer = (engine: Engine, id: string): undefined => {
       409,
       `cannot remove container "${id}": container is running: stop the container before removing or force remove`,
     );
-  if (name === undefined) engine.disk.deleted.add(id);
+  if (name === undefined) engine.disk.deleted.add(getString(found, 'Id'));
   else engine.containers.delete(name);
 };
 

@@ -115,8 +115,7 @@ describe.skipIf(engines.kind !== 'real')(
       const { swarm, run } = installation;
       const { url, image } = await installRestic(swarm);
       await run('docker service update --detach --label-add skep.disposable-volumes=/data shop_app');
-      await adoptWithCli(installation, { protection: '--protect-data' });
-      await run('skep service pin --all');
+      await adoptWithCli(installation, { protection: '--protect' });
       const addresses = { 'https://backup.example.com': url, 'registry.example.com/pg-restic:17': image };
       shell = withReplacements(
         {
@@ -139,53 +138,123 @@ describe.skipIf(engines.kind !== 'real')(
     }, 2 * startTimeoutMs);
     afterAll(() => installation?.swarm.down());
 
-    it('reports a failed dump, and restores every row of the last backup on a blank machine', async () => {
-      const { swarm, run } = installation;
-      let rowsBeforeBackup = 0;
+    /** @returns the number of rows that the backup must have. */
+    const backUpNow = async (): Promise<number> => {
+      await installation.swarm.waitUntilReady();
+      const count = Number(await query('SELECT count(*) FROM orders'));
+      expect(count).toBeGreaterThan(0);
+      await prepare(shell, 'skep service update --force backup_dump');
+      return count;
+    };
+    const stopClients = () =>
+      checkConsoleExamples('docs/apps/database-backup.md', shell, { section: '## Restore the database' });
+    const loadDump = async (minRows: number): Promise<void> => {
+      const snapshots = await countSnapshots();
       await checkConsoleExamples('docs/apps/database-backup.md', shell, {
+        section: '## Load the dump',
+        before: {
+          'skep service scale shop_app': async () => {
+            const dump = `. ./backup.env && restic dump latest db.dump | grep -acP '\\d\\t\\d{4}-\\d\\d-\\d\\d '`;
+            const rows = await query('SELECT count(*) FROM orders');
+            expect(rows).toBe((await prepare(shell, dump)).trim());
+            expect(Number(rows)).toBeGreaterThanOrEqual(minRows);
+          },
+          'skep service scale backup_dump=1': async () => {
+            await installation.swarm.waitUntilReady();
+          },
+        },
+      });
+      expect(await countSnapshots()).toBe(snapshots + 1);
+      await waitForNoProblem();
+    };
+
+    it('ends the note without a restart of the database, and reports a failed dump once', async () => {
+      await waitForOutput('skep problems', /Skep knows of no backup of/);
+      const { id } = await findDatabase();
+      await checkConsoleExamples('docs/apps/database-backup.md', shell, {
+        section: '## Create the repository',
+      });
+      await checkConsoleExamples('docs/apps/database-backup.md', shell, {
+        section: '## Back up every day',
         before: {
           'skep problems': async () => {
-            await waitForBackup();
             expect(await countSnapshots()).toBe(1);
             await interruptDump();
             await waitForFailure();
             expect(await countSnapshots()).toBe(1);
             await waitForOutput('skep problems --format json', /RUN_FAILED/);
           },
-          'skep service update --force': async () => {
-            await swarm.waitUntilReady();
-            rowsBeforeBackup = (await swarm.checkRows()).acknowledged;
-          },
-          'skep service scale backup_dump=0': async () => {
-            await waitForBackup();
-            expect(await countSnapshots()).toBe(2);
-            const { host } = await findDatabase();
-            await swarm.replaceHost(host);
-            await host.exec(['sh', '-c', (await run('skep host add --allow full')).out]);
-            await waitForOutput('skep problems', /skep host replace/);
-          },
-          'skep stack deploy -c restore.yml': async () => {
-            expect((await swarm.checkRows()).lost).toContain(1);
-            // A database that has only been migrated must not become the latest snapshot.
-            await query('CREATE TABLE orders (number int)');
-            await prepare(shell, 'docker service scale --detach backup_dump=1');
-            await waitForFailure();
-            await prepare(shell, 'docker service scale --detach backup_dump=0');
-            expect(await countSnapshots()).toBe(2);
-            await query('DROP TABLE orders');
-            await waitForOutput('skep problems', /backup_dump is periodic, but has 0 replicas/);
-          },
-          'skep stack rm': async () => {
-            const dump = `. ./backup.env && restic dump latest db.dump | grep -acP '\\d\\t\\d{4}-\\d\\d-\\d\\d '`;
-            expect(await query('SELECT count(*) FROM orders')).toBe((await prepare(shell, dump)).trim());
-          },
         },
       });
-      expect(rowsBeforeBackup).toBeGreaterThan(0);
-      expect((await swarm.checkRows()).lost.filter((row) => row <= rowsBeforeBackup)).toEqual([]);
-      await waitForBackup();
-      expect(await countSnapshots()).toBe(3);
+      expect(await countSnapshots()).toBe(2);
+      expect((await findDatabase()).id).toBe(id);
       await waitForNoProblem();
+      expect(await prepare(shell, 'skep problems')).toContain('Skep knows of no backup of shop_writer');
+    });
+
+    it('restores every row of the last backup on a blank machine', async () => {
+      const { swarm, run } = installation;
+      const rows = await backUpNow();
+      const snapshots = await countSnapshots();
+      const { host } = await findDatabase();
+      await swarm.replaceHost(host);
+      await host.exec(['sh', '-c', (await run('skep host add --allow full')).out]);
+      await waitForOutput('skep problems', /skep host replace \S+ \S+-2/);
+      await stopClients();
+      await checkConsoleExamples('docs/apps/database-backup.md', shell, {
+        section: '## If the host is lost',
+      });
+
+      expect((await swarm.checkRows()).lost).toContain(1);
+      // A database that has only been migrated must not become the latest snapshot.
+      await query('CREATE TABLE orders (number int)');
+      await prepare(shell, 'docker service scale --detach backup_dump=1');
+      await waitForFailure();
+      await prepare(shell, 'docker service scale --detach backup_dump=0');
+      expect(await countSnapshots()).toBe(snapshots);
+      await query('DROP TABLE orders');
+      await waitForOutput('skep problems', /backup_dump has 0 replicas, so it makes no backups/);
+
+      await loadDump(rows);
+      expect((await swarm.checkRows()).lost.filter((row) => row <= rows)).toEqual([]);
+    });
+
+    it('restores a database that no longer starts, and keeps its corrupt volume until then', async () => {
+      const { swarm, run } = installation;
+      const rows = await backUpNow();
+      const { host, id } = await findDatabase();
+      const listVolumes = async () => (await host.exec(['docker', 'volume', 'ls', '--quiet'])).split('\n');
+      const listCreated = () =>
+        host.exec('docker ps --quiet --filter volume=shop_db_data --filter status=created'.split(' '));
+      const corrupt = 'head -c 8192 /dev/urandom > $(find /var/lib/postgresql/data -name pg_control)';
+      await host.exec(['sh', '-c', `docker exec ${id} sh -c '${corrupt}' && docker kill ${id}`]);
+      await waitForOutput('skep problems --format json', /CRASH_LOOP/);
+      await waitForOutput('skep service logs shop_db', /control file|database files are incompatible/);
+
+      await stopClients();
+      await checkConsoleExamples('docs/apps/database-backup.md', shell, {
+        section: '## If the volume is corrupt',
+        // The update then ends a task that waits for its restart, whose container has never run.
+        before: { 'skep service update': () => until(listCreated, 'a task waits', timeoutMs, 200) },
+      });
+      await loadDump(rows);
+      expect(await listVolumes()).toContain('shop_db_data');
+      expect(await shell.paste('skep volume rm shop_db_data --node web-2')).toEqual({
+        code: 3,
+        output: expect.stringContaining('may be the last'),
+      });
+      await checkConsoleExamples('docs/apps/database-backup.md', shell, {
+        section: '## Remove the corrupt volume',
+      });
+      expect(await listVolumes()).not.toContain('shop_db_data');
+
+      // The stack file that the page asks for keeps the restored rows.
+      const { lost } = await swarm.checkRows();
+      await run('sed -i s/db_data/db_data_2/ stacks/shop/stack.yml');
+      await run('skep stack deploy -c stacks/shop/stack.yml shop');
+      await run('skep service update --label-add skep.disposable-volumes=/data shop_app');
+      await swarm.waitUntilReady();
+      expect((await swarm.checkRows()).lost).toEqual(lost);
     });
 
     it('fails to restore over existing tables, and changes no row', async () => {

@@ -7,7 +7,7 @@ import { Failure, remedy } from '../../../platform/failure.ts';
 import { withMessage } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import type { DataRecord } from '../../../swarm/services/data/inventory/record.ts';
+import { type DataRecord, isOfMount } from '../../../swarm/services/data/inventory/record.ts';
 import { isStaleCopy } from '../../../swarm/services/data/inventory/stale-copies.ts';
 import type { VolumeDeps } from './volumes.ts';
 
@@ -16,7 +16,19 @@ export type VolumeRef = { clusterId: string; volume: string };
 export const listRecords = ({ dataTracker }: VolumeDeps, { clusterId, volume }: VolumeRef): DataRecord[] =>
   dataTracker.listInCluster(clusterId).filter(({ kind, source }) => kind === 'VOLUME' && source === volume);
 
-/** Besides stale copies, these are the leftovers of a service's volume on other nodes, which block a move there. */
+/** Whether its service has switched to another volume, as after a restore, and no service mounts it any longer. */
+const isUnmounted = ({ state }: VolumeDeps, record: DataRecord): boolean =>
+  record.role === 'OTHER' &&
+  !record.isShared &&
+  Boolean(state.service(record.clusterId, record.serviceId ?? '')) &&
+  !state
+    .services(record.clusterId)
+    .some(({ mounts }) => mounts.some(({ source }) => source && isOfMount(record, { source })));
+
+/**
+ * Besides stale copies, these are the leftovers of a service's volume on other nodes, which block a move there, and the
+ * volumes that a service no longer mounts. The containers of its ended tasks keep a prune from removing those.
+ */
 export const listRemovableCopies = (deps: VolumeDeps, ref: VolumeRef): DataRecord[] => {
   const records = listRecords(deps, ref);
   const homes = records.filter(({ role }) => role === 'HOME');
@@ -26,7 +38,10 @@ export const listRemovableCopies = (deps: VolumeDeps, ref: VolumeRef): DataRecor
     homes.every((home) => home.nodeId !== nodeId && home.move?.nodeId !== nodeId) &&
     // A global service or a job has its own data on each node.
     (deps.state.service(ref.clusterId, serviceId ?? '')?.mode ?? 'REPLICATED') === 'REPLICATED';
-  return records.filter((record) => isStaleCopy(record) || isLeftover(record));
+  return records.filter(
+    (record) =>
+      isStaleCopy(record) || isLeftover(record) || (homes.length === 0 && isUnmounted(deps, record)),
+  );
 };
 
 /**
@@ -39,9 +54,11 @@ export const findHostWithCopy = (deps: VolumeDeps, ref: VolumeRef, node: string 
     [nodeId, hostname, hostId, deps.hosts.find(hostId ?? '')?.name].some(
       (name) => name?.toLowerCase() === node?.toLowerCase(),
     );
-  const matches = listRemovableCopies(deps, ref).filter(node === null ? isStaleCopy : isNamed);
+  const removable = listRemovableCopies(deps, ref);
+  const matches = removable.filter(node === null ? isStaleCopy : isNamed);
   const [first] = matches;
   const listStep = nextStep('See the copies of the volume', skep.listVolumes(volume));
+  const nameNode = remedy('name the node', nextStep('Name the node', skep.removeVolume(volume, 'NODE')));
   if (!first) {
     const home = listRecords(deps, ref).find(
       (record) => record.role === 'HOME' && node !== null && isNamed(record),
@@ -50,7 +67,13 @@ export const findHostWithCopy = (deps: VolumeDeps, ref: VolumeRef, node: string 
       throw new Failure(
         'IN_USE',
         `${volume} on ${home.hostname} is the current data of ${home.serviceName}`,
-        remedy('see: skep volume ls', listStep),
+        remedy(
+          'see: skep volume ls',
+          listStep,
+          nextStep(
+            'If the data is corrupt, restore it into a new volume first (docs/apps/database-backup.md)',
+          ),
+        ),
       );
     const message = `there is no stale copy of the volume ${volume}${node === null ? '' : ` on ${node}`}`;
     // Without a node, a prune could hit the current data.
@@ -58,6 +81,7 @@ export const findHostWithCopy = (deps: VolumeDeps, ref: VolumeRef, node: string 
       role === 'HOME' && Boolean(deps.state.service(ref.clusterId, serviceId ?? ''));
     if (node === null && listRecords(deps, ref).some(isCurrentData))
       throw new Failure('NOT_FOUND', message, remedy('see: skep volume ls', listStep));
+    if (node === null && removable.length > 0) throw new Failure('NOT_FOUND', message, nameNode);
     throw new Failure(
       'NOT_FOUND',
       message,
@@ -75,7 +99,7 @@ export const findHostWithCopy = (deps: VolumeDeps, ref: VolumeRef, node: string 
     throw new Failure(
       'AMBIGUOUS_REFERENCE',
       `${volume} has stale copies on ${formatNames([...new Set(matches.map(({ hostname }) => hostname))].sort())}`,
-      remedy('name the node', nextStep('Name the node', skep.removeVolume(volume, 'NODE'))),
+      nameNode,
     );
   const host = deps.hosts.find(first.hostId ?? '');
   if (!host)

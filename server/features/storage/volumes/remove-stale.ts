@@ -1,6 +1,7 @@
 // The removeStaleVolume action: deletes a copy of a volume that is not the current one.
 
 import * as z from 'zod';
+import type { CommandBodyOf } from '../../../../protocol/commands.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { toCommandFailure } from '../../../hosts/agents/command-result.ts';
 import { allowsVolumes } from '../../../hosts/agents/volume-access.ts';
@@ -16,6 +17,7 @@ import { listNodeIdsByName } from '../../../swarm/nodes/reference.ts';
 import type { DataRecord } from '../../../swarm/services/data/inventory/record.ts';
 import { findStackOfRemovedService } from '../../../swarm/services/data/pins/resolve.ts';
 import { getServiceLock, type ServicesDeps } from '../../../swarm/services/deps.ts';
+import { hasNotEnded } from '../../../swarm/tasks/tasks.ts';
 import { checkDiskCommandAllowed } from '../../inspect/usage/disk.ts';
 import { checkLastCopy } from './check-last-copy.ts';
 import {
@@ -28,6 +30,7 @@ import {
 import type { VolumeDeps } from './volumes.ts';
 
 type Plan = VolumeRef & { hostId: string };
+type Container = { name: string; serviceId: string | null };
 
 const workTimeoutMs = 900_000;
 
@@ -71,7 +74,7 @@ export const removeStaleVolumeAction = (
   const readEndedContainers = async (
     { id, name: hostName }: Host,
     volume: string,
-  ): Promise<string[] | null> => {
+  ): Promise<Container[] | null> => {
     const { volumes } = await commands.read(id, { kind: 'ReadVolumes' });
     const containers = volumes.find(({ name }) => name === volume)?.containers;
     const user = containers?.find(({ isRunning, serviceId }) => isRunning !== false || serviceId === null);
@@ -83,19 +86,40 @@ export const removeStaleVolumeAction = (
           ? 'see: skep problems'
           : sh`if it is not needed, run on ${hostName}: docker rm ${user.name}`,
       );
-    return containers?.map(({ name }) => name) ?? null;
+    return containers ?? null;
   };
 
-  /** A copy made by hand needs no agent that allows `volumes`, and so neither does the removal of its source. */
-  const deleteVolume = async (run: Run, host: Host, volume: string, containers: string[]): Promise<void> => {
-    const command = { run, hostId: host.id, step: 'remove', workTimeoutMs };
-    const response = allowsVolumes(host)
-      ? await commands.execute({ ...command, body: { kind: 'RemoveVolume', volume } })
-      : await commands.execute({
-          ...command,
-          body: { kind: 'FreeDisk', containers, images: [], volumes: [volume], buildCache: 'none' },
-        });
-    if (response.outcome !== 'DONE') throw toCommandFailure(response);
+  /** Docker names a container after its task. */
+  const hasTaskEnded = (clusterId: string, { name, serviceId }: Container): boolean =>
+    deps.state
+      .tasks(clusterId, serviceId ?? '')
+      .some((task) => name.endsWith(`.${task.id}`) && !hasNotEnded(task));
+
+  const deleteVolume = async (run: Run, host: Host, plan: Plan, containers: Container[]): Promise<void> => {
+    const { clusterId, volume } = plan;
+    const execute = async (
+      step: string,
+      body: CommandBodyOf<'FreeDisk'> | CommandBodyOf<'RemoveVolume'>,
+    ): Promise<void> => {
+      const response = await commands.execute({ run, hostId: host.id, step, workTimeoutMs, body });
+      if (response.outcome !== 'DONE') throw toCommandFailure(response);
+    };
+    const freeDisk = (step: string, removed: Container[], volumes: string[]): Promise<void> =>
+      execute(step, {
+        kind: 'FreeDisk',
+        containers: removed.map(({ name }) => name),
+        images: [],
+        volumes,
+        buildCache: 'none',
+      });
+    // A copy made by hand needs no agent that allows `volumes`, and so neither does the removal of its source.
+    if (!allowsVolumes(host)) return freeDisk('remove', containers, [volume]);
+    // The agent takes a container that never ran for one that is about to start. A crash loop leaves one behind, and
+    // only the managers know that its task has ended.
+    const ended = containers.filter((container) => hasTaskEnded(clusterId, container));
+    if (ended.length > 0 && !checkDiskCommandAllowed(agentConnections, host, 'FreeDisk'))
+      await freeDisk('remove containers', ended, []);
+    await execute('remove', { kind: 'RemoveVolume', volume });
   };
 
   const remove = async (run: Run, plan: Plan): Promise<void> => {
@@ -104,7 +128,7 @@ export const removeStaleVolumeAction = (
     const containers = await readEndedContainers(host, volume);
     if (containers) {
       requireCopy(plan);
-      await run.step('remove', hostId, () => deleteVolume(run, host, volume, containers));
+      await run.step('remove', hostId, () => deleteVolume(run, host, plan, containers));
     }
     const startedAt = run.clock.now();
     if (await readEndedContainers(host, volume))

@@ -216,3 +216,30 @@ describe('a stale copy', () => {
     expect(await getCode('removeStaleVolume', { volume: 'late_data', node: from })).toBe('NOT_FOUND');
   });
 });
+
+describe('a volume that its service no longer mounts', () => {
+  it('is removed only by the name of its node and with an override, and never while a service mounts it', async () => {
+    const node = to;
+    const remove = (input: object = {}) =>
+      swarm.dryRun('removeStaleVolume', { volume: 'old_data', ...input });
+    const toMounts = (source: string) => [{ type: 'VOLUME', source, target: '/data' }];
+    await swarm.createDatabase('old', target);
+    expect((await remove({ node })).failure.code).toBe('IN_USE');
+    await swarm.succeed('pinService', { service: 'old' });
+    await swarm.succeed('updateService', { service: 'old', mounts: toMounts('new_data') });
+    await until(async () => {
+      const result = await remove({ node });
+      return result.guards[0]?.title.includes('may be the last') || expect.fail(JSON.stringify(result));
+    }, 'the volume is given up');
+    expect(listCommands((await remove()).failure)).toEqual(['skep volume rm old_data --node NODE']);
+
+    const override = { node, override: ['LOCAL_DATA'], reason: 'restored' };
+    const mounts = toMounts('old_data');
+    await swarm.succeed('createService', { name: 'reader', image: 'bb:1', replicas: 0, mounts });
+    expect((await remove(override)).state).toBe('REFUSED');
+    await swarm.succeed('removeService', { service: 'reader' });
+    await swarm.succeed('removeStaleVolume', { volume: 'old_data', ...override });
+    const { volumes } = await swarm.system.graphql('{ volumes { items { name } } }');
+    expect(volumes.items).not.toContainEqual({ name: 'old_data' });
+  });
+});
