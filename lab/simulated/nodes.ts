@@ -13,7 +13,9 @@ import {
   type SwarmNode,
   type World,
 } from './model.ts';
-import { orphanTasks, reschedule } from './schedule.ts';
+import { NODE_MEMORY_BYTES } from './placement.ts';
+import { reschedule } from './schedule.ts';
+import { orphanTasks } from './task-status.ts';
 
 /**
  * The model time after which the leader considers a manager unreachable. `stopped` applies to a killed
@@ -172,7 +174,7 @@ export const toNodeJson = (world: World, cluster: Cluster, node: SwarmNode): Jso
   Description: {
     Hostname: node.hostname,
     Platform: { Architecture: 'x86_64', OS: 'linux' },
-    Resources: { NanoCPUs: 2_000_000_000, MemoryBytes: 25_000_000_000 },
+    Resources: { NanoCPUs: 2_000_000_000, MemoryBytes: NODE_MEMORY_BYTES },
     Engine: {
       EngineVersion: node.profile.version,
       ...(Object.keys(node.engineLabels).length > 0 ? { Labels: node.engineLabels } : {}),

@@ -11,8 +11,8 @@ import {
   type World,
 } from './model.ts';
 import { setNodeState } from './nodes.ts';
-import { orphanTasks } from './schedule.ts';
 import { hasRunningContainer } from './task-reports.ts';
+import { orphanTasks } from './task-status.ts';
 
 /** Two containers of one service that ran on one node at the same time. */
 type Overlap = { service: string; hostname: string; containerIds: [older: string, newer: string] };

@@ -1,8 +1,10 @@
 // Simulates the CPU, memory, disk and network usage of a host and its containers, for the demo and the screenshots.
+
 import { statfs } from 'node:fs/promises';
 import type { Statfs } from '../../agent/observe/usage-disks.ts';
 import { createHostRoot, gib } from './host-root.ts';
 import { getString } from './json-fields.ts';
+import { NODE_MEMORY_BYTES } from './placement.ts';
 import { measureVolume } from './volume-files.ts';
 import type { SimulatedEngine } from './world.ts';
 
@@ -18,7 +20,6 @@ type Load = { cpuPercent: number; memoryBytes: number };
 
 /** These equal the resources that a simulated engine reports. */
 const cores = 2;
-const totalMemoryBytes = 25_000_000_000;
 const diskBytes = 80 * gib;
 /** A crowded host stays below the usage that Skep reports as a problem. */
 const maxShare = 0.7;
@@ -64,12 +65,15 @@ export const createSimulatedUsage = (seed: number, dir?: string): SimulatedUsage
       const seconds = nowSeconds - lastTickSeconds;
       lastTickSeconds = nowSeconds;
       const factor = getFluctuation(seed, nowSeconds);
-      const usedBytes = (pickInRange(seed, 10, 30) / 100) * totalMemoryBytes + sumLoads('memoryBytes');
+      const usedBytes = (pickInRange(seed, 10, 30) / 100) * NODE_MEMORY_BYTES + sumLoads('memoryBytes');
       root.advance(seconds, {
         busyPercent: Math.min((3 + sumLoads('cpuPercent') / cores) * factor, maxShare * 100),
         receivedBytes: Math.round(seconds * factor * (20_000 + 150_000 * loads.size)),
         tasks: Object.fromEntries([...loads].map(([id, { cpuPercent }]) => [id, cpuPercent * factor])),
-        memory: { totalBytes: totalMemoryBytes, usedBytes: Math.min(usedBytes, maxShare * totalMemoryBytes) },
+        memory: {
+          totalBytes: NODE_MEMORY_BYTES,
+          usedBytes: Math.min(usedBytes, maxShare * NODE_MEMORY_BYTES),
+        },
       });
     },
   };
