@@ -11,13 +11,14 @@ export async function readVolumes(engine: Engine): Promise<ResultOf<'ReadVolumes
   const { Volumes } = await engine.volumes();
   const containers = Volumes.length === 0 ? [] : await listContainers(engine);
   const volumes = new Map(
-    Volumes.map(({ Name, Driver, Labels }): [string, Volume] => [
+    Volumes.map(({ Name, Driver, Labels, CreatedAt }): [string, Volume] => [
       Name,
       {
         name: Name,
         driver: Driver,
         stack: Labels['com.docker.stack.namespace'] ?? null,
         copiedBy: Labels[copyLabel] ?? null,
+        createdAt: CreatedAt,
         containers: [],
       },
     ]),

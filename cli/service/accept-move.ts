@@ -11,7 +11,7 @@ export const addServiceAcceptMove = (runtime: CliRuntime, service: Command): voi
     service,
     'accept-move <service>',
     {
-      summary: 'Give up the data that a service left behind, or accept a copy that you made',
+      summary: 'Give up the data that a service left behind or lost, or accept a copy that you made',
       isAction: true,
       examples: [
         "service accept-move db --reason 'restored from the backup'",

@@ -73,6 +73,8 @@ export const readVolumesResult = z.object({
       stack: z.nullable(z.string()),
       /** The id of the move that created it as a copy. Agents up to 0.3.0 omit it. */
       copiedBy: z.nullish(z.string()),
+      /** Agents up to 0.6.0 omit it. */
+      createdAt: z.nullish(z.string()),
       /** Also stopped ones. `serviceId` is null if a container never belonged to a task. */
       containers: z.array(
         z.object({

@@ -29,6 +29,7 @@ export type RequestedState = {
   joins?: readonly { hostId: string; role: NodeRole; labels: readonly { key: string; value: string }[] }[];
   /** The existing services that change. `spec` is null for a removal. */
   services?: readonly { id: string; spec: ServiceSpec | null; startsTasks: boolean }[];
+  newServices?: readonly ServiceSpec[];
   /** The services that the request itself takes care of, such as by moving their data. */
   settledServiceIds?: readonly string[];
 };

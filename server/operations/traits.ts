@@ -43,6 +43,8 @@ export type Traits = Partial<WriterTraits> & {
   yieldsToRollback?: true;
   /** It writes the record, the labels and the constraint of a pin one after the other, for its targets. */
   writesPins?: true;
+  /** Its input may name a removed service, which then belongs to the stack that it was last in. */
+  acceptsRemovedService?: true;
   /** It has its own rules for data, so the protection of a cluster refuses neither it nor its children. */
   checksDataItself?: true;
   /** It removes or revokes its only target, so the shared rules check what depends on that. */

@@ -64,6 +64,7 @@ export const startDataSwarm = async (options: Omit<Parameters<typeof startSystem
     succeed,
     listRunningHostnames,
     waitForTasks,
+    updateWithDocker,
     setConstraints,
     /** Returns undefined if the node was removed. */
     readAvailability: async ({ host }: Member): Promise<string | undefined> =>

@@ -11,6 +11,8 @@ import type { LabHost } from '../../lab/host.ts';
 import type { FileContent, Volume } from '../../lab/simulated/model.ts';
 import { getVolumeFiles, readContent } from '../../lab/simulated/volume-files.ts';
 import type { SimulatedEngine } from '../../lab/simulated/world.ts';
+import { callDocker } from './docker.ts';
+import { until } from './until.ts';
 
 /** A copy reads its source twice, and its target once. */
 export const archiveCalls = { export: 'GET /containers/*/archive', import: 'PUT /containers/*/archive' };
@@ -56,4 +58,15 @@ export const readVolume = (host: LabHost, name: string): Record<string, string> 
       Buffer.concat([...readContent(content)]).toString(),
     ]),
   );
+};
+
+/** Deletes a volume with Docker, once the containers that mount it have ended. It also works on real engines. */
+export const deleteVolume = async (host: LabHost, name: string): Promise<void> => {
+  type Container = { Id: string; Mounts: { Name?: string }[] };
+  await until(async () => {
+    for (const { Id, Mounts } of await callDocker<Container[]>(host, 'GET', '/containers/json?all=1'))
+      if (Mounts.some(({ Name }) => Name === name)) await callDocker(host, 'DELETE', `/containers/${Id}`);
+    await callDocker(host, 'DELETE', `/volumes/${name}?force=true`);
+    return true;
+  }, `${host.hostname} has no volume ${name}`);
 };

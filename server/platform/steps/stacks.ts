@@ -11,6 +11,7 @@ const repositorySettings = { inStack: false, view: stepView('REPOSITORIES') };
 
 export const stackCommands = {
   deployStack: (stack: string) => change('deployStack', ['skep stack deploy -c FILE', stack]),
+  removeStack: (stack: string) => change('removeStack', ['skep stack rm', stack]),
   rollBackStack: (stack: string) =>
     change('rollbackStack', ['skep stack rollback', stack], { input: { stack } }),
   /** @param command a shell script that exports stacks and services, and names their cluster. */

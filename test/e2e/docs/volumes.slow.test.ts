@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
-import { writeVolume } from '../../support/volumes.ts';
+import { deleteVolume, writeVolume } from '../../support/volumes.ts';
 
 it('lists, protects and pins the data of a database', async () => {
   const { system, shell } = await startManualSwarm();
@@ -18,6 +18,13 @@ skep node update --availability active web-3`,
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Find your data' });
   expect(await prepare(shell, 'skep decommission web-2 --dry-run')).toContain('(DATA_STAYS)');
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Protect a cluster' });
+
+  await prepare(shell, 'skep service scale shop_db=0');
+  await deleteVolume(at(system.members, 1).host, 'shop_db_data');
+  system.machines.world?.createTaskVolumes();
+  await checkConsoleExamples('docs/apps/volumes.md', shell, {
+    section: '## Start again after a volume was deleted',
+  });
 
   await prepare(
     shell,

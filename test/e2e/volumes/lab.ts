@@ -3,13 +3,13 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { EngineKind } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
-import { callDocker, listNodes } from '../../support/docker.ts';
+import { listNodes } from '../../support/docker.ts';
 import { listTasks } from '../../support/services.ts';
 import { createAdminCli } from '../../support/skep.ts';
 import { type Member, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { getVolumePath } from '../../support/volume-tree.ts';
-import { readVolume, writeVolume } from '../../support/volumes.ts';
+import { deleteVolume, readVolume, writeVolume } from '../../support/volumes.ts';
 
 export const service = 'shop_db';
 export const volume = 'shop_rows';
@@ -75,14 +75,7 @@ export const startLab = async (engines: EngineKind) => {
       }
     },
     /** Deletes the volume with Docker, together with the containers of ended tasks. */
-    eraseVolume: async ({ host }: Member): Promise<void> => {
-      await until(async () => {
-        for (const { Id } of await callDocker<{ Id: string }[]>(host, 'GET', '/containers/json?all=1'))
-          await callDocker(host, 'DELETE', `/containers/${Id}`);
-        await callDocker(host, 'DELETE', `/volumes/${volume}?force=true`);
-        return true;
-      }, `${host.hostname} has no volume`);
-    },
+    eraseVolume: ({ host }: Member, name = volume): Promise<void> => deleteVolume(host, name),
     /** Waits until this many tasks run and Skep has seen them, and returns their hosts. */
     waitForTasks: (count: number, failed: Member | null): Promise<Member[]> =>
       until(

@@ -138,9 +138,9 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
       // A rollback can restore a removed service, which belongs to the stack of its last version.
       const [removed] =
         !found && traits.restoresSpec ? await deps.versions.list(toServiceSubject(clusterId, name)) : [];
-      // A pin outlasts its service.
+      // A pin outlasts its service, and so does the record of its deleted volume.
       const pinned =
-        !found && traits.writesPins
+        !found && (traits.writesPins || traits.acceptsRemovedService)
           ? { stack: await findStackOfRemovedService(deps.versions, clusterId, name) }
           : undefined;
       assertInScope(found ?? removed ?? (pinned?.stack ? pinned : undefined));

@@ -198,6 +198,8 @@ const pruneHost = async (
   const remainingRefs = new Set([...remaining.containers.map(({ id }) => id), ...remaining.volumes]);
   for (const { tags, digests, id } of remaining.images)
     for (const ref of [...tags, ...digests, id]) remainingRefs.add(ref);
+  const deletedVolumes = volumes.filter((name) => !remainingRefs.has(name) && !retained.has(name));
+  await deps.dataTracker.forgetVolumes(host, deletedVolumes);
   const unexpected = items.filter(({ ref }) => remainingRefs.has(ref) && !retained.has(ref));
   if (unexpected.length > 0 && !run.cancel.aborted)
     throw new Failure(

@@ -49,6 +49,7 @@ import { detectDataProblems } from './detect-data.ts';
 import { addDataBackupFindings } from './detect-data-backups.ts';
 import { type DeliveryTarget, detectFailingDeliveries } from './detect-deliveries.ts';
 import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
+import { detectEmptyStarts } from './detect-empty-starts.ts';
 import { detectEngineFaults } from './detect-engine-faults.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { createFlappingDetector } from './detect-flapping.ts';
@@ -242,13 +243,14 @@ export const createFindingCollector = (
         ...detectSplitVolumes(sources, cluster).filter(
           ({ subject }) => !dataFindings.some((other) => other.subject.id === subject.id),
         ),
+        ...detectEmptyStarts(sources, cluster),
         ...detectTwoWriters(sources, cluster),
         ...detectUnprotectedData(sources, cluster),
         ...detectUnpinnedData(sources, cluster),
         ...detectSecondTasks(sources, cluster),
       );
       for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
-        findings.push(...detectAnonymousData(state.service(cluster.id, id), records));
+        findings.push(...detectAnonymousData(sources, cluster, id, records));
       findings.push(
         ...(await detectDrainedNodes(cluster, operations)),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), operations),

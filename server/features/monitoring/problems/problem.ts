@@ -30,9 +30,13 @@ export const problemKinds = {
     'The container of a task still runs, although the task has ended for Docker or its host has left the swarm.',
   UPDATE_PAUSED: 'An update or rollback of a service stopped after a failure.',
   UPDATE_STUCK: 'An update of a service makes no progress.',
-  ANONYMOUS_DATA: 'A task has data in an anonymous volume, which its replacement will not get.',
+  ANONYMOUS_DATA:
+    'A task has data in an anonymous volume, which its replacement will not get. It is an error if a new image has added that volume beside the data of the service.',
   DATA_LEFT_BEHIND:
     'A task runs on another node than the one with its local volume or bind mount, or without its shared volume.',
+  VOLUME_DELETED:
+    'A service has started on a new volume, because the one with its data was deleted outside Skep.',
+  STACK_RENAMED: 'A service has started on a new volume, beside the one that it had in a removed stack.',
   DATA_UNPROTECTED: 'A cluster has local data, and only warns about changes that put it at risk.',
   UNPINNED_DATA: 'A protected cluster has a service with local data and no pin.',
   NO_DATA_BACKUP: 'Pinned services have no label `skep.backup` that says what backs up their data.',

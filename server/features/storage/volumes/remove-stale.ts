@@ -123,7 +123,7 @@ export const removeStaleVolumeAction = (
   };
 
   const remove = async (run: Run, plan: Plan): Promise<void> => {
-    const { clusterId, hostId, volume } = plan;
+    const { hostId, volume } = plan;
     const host = requireHost(plan);
     const containers = await readEndedContainers(host, volume);
     if (containers) {
@@ -134,7 +134,7 @@ export const removeStaleVolumeAction = (
     if (await readEndedContainers(host, volume))
       throw new Failure('NOT_OBSERVED', `${volume} is still on ${host.name}`, 'run it again');
     run.observed(startedAt);
-    await dataTracker.forgetCopy(clusterId, hostId, volume);
+    await dataTracker.forgetVolumes(hostId, [volume]);
     run.changed(hostId, [{ path: `volumes.${volume}`, old: true, new: false }]);
   };
 

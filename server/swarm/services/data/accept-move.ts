@@ -1,5 +1,5 @@
-// The acceptDataMove action: records that a service is meant to run without the data that it has left behind, or on a
-// copy of it that was made by hand.
+// The acceptDataMove action: records that a service is meant to run without the data that it has left behind or lost,
+// or on a copy of it that was made by hand.
 
 import * as z from 'zod';
 import { defineAction, type ResolvedAction, type Run } from '../../../operations/action.ts';
@@ -9,14 +9,19 @@ import { Failure, invalidInput, remedy } from '../../../platform/failure.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import { requireCluster } from '../../clusters/find.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import { findWritableCluster, requireCluster } from '../../clusters/find.ts';
 import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
 import { formatLocalData } from '../../nodes/impact/local-data.ts';
 import type { FindNodes } from '../../nodes/reference.ts';
 import { resolveService } from '../deps.ts';
 import { type AcceptDeps, isCopyAccepted, planCopy, validateCopy } from './accept-copy.ts';
 import type { DataCopy } from './check-copy.ts';
+import { isRecordOf } from './inventory/record.ts';
+import { isExpectedVolume } from './inventory/vanished-volumes.ts';
+import { findStackOfRemovedService } from './pins/resolve.ts';
 
+/** `serviceId` may be that of a removed service, whose vanished volumes are given up before it is created again. */
 type Plan = { clusterId: string; serviceId: string; copy?: DataCopy; isUnchanged?: boolean };
 
 export const acceptDataMoveMutation = defineMutation(
@@ -36,8 +41,44 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
     ...deps.dataTracker.listLostData(requireCluster(deps.clusters, clusterId), serviceId),
   ];
 
-  const acceptMove = async (run: Run, { clusterId, serviceId }: Plan): Promise<void> => {
-    const leftBehind = listLeftBehind(clusterId, serviceId);
+  const listVanished = (clusterId: string, name: string) =>
+    deps.dataTracker.listVanished(clusterId).filter((record) => isRecordOf(name, record));
+
+  const listMissing = (clusterId: string, name: string) => {
+    const records = deps.dataTracker.listInCluster(clusterId);
+    const ids = new Set(
+      records.flatMap((record) => (isRecordOf(name, record) && record.predecessorId) || []),
+    );
+    return [...listVanished(clusterId, name), ...records.filter(({ id }) => ids.has(id))];
+  };
+
+  /** Reads the hosts with the service's data, because no scan may have noticed yet that a volume was deleted. */
+  const scanHosts = (cluster: Cluster, name: string): Promise<void> => {
+    const records = deps.dataTracker.listInCluster(cluster.id).filter((record) => isRecordOf(name, record));
+    const nodes = records.filter(isExpectedVolume).flatMap(({ nodeId }) => cluster.nodes.get(nodeId) ?? []);
+    return deps.dataTracker.refresh(cluster.id, [...new Set(nodes)], () => false);
+  };
+
+  /** Returns null if the service exists, or has no vanished volume. */
+  const resolveRemovedService = async (
+    cluster: Cluster,
+    ref: string,
+  ): Promise<ResolvedAction<Plan> | null> => {
+    const clusterId = cluster.id;
+    const { serviceId, serviceName: name } = listVanished(clusterId, ref).at(-1) ?? {};
+    if (!serviceId || !name || (await deps.services.one(clusterId, name))) return null;
+    return {
+      clusterId,
+      stacks: [await findStackOfRemovedService(deps.versions, clusterId, name)],
+      plan: { clusterId, serviceId },
+      targets: [{ kind: 'SERVICE', id: null, name }],
+      locks: [`service-name:${clusterId}:${name}`],
+    };
+  };
+
+  const acceptMove = async (run: Run, { clusterId, serviceId }: Plan, name: string): Promise<void> => {
+    const leftBehind = [...listLeftBehind(clusterId, serviceId), ...listMissing(clusterId, name)];
+    await deps.dataTracker.giveUpMissingData(clusterId, name);
     await deps.dataTracker.acceptMove(requireCluster(deps.clusters, clusterId), serviceId);
     run.changed(
       serviceId,
@@ -66,13 +107,17 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
 
   return defineAction({
     ...acceptDataMoveMutation,
-    traits: { stackAccess: 'object', excludesLegacyKeys: true },
+    traits: { stackAccess: 'object', excludesLegacyKeys: true, acceptsRemovedService: true },
     writes: null,
     writesServerData: true,
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async (input, requester): Promise<ResolvedAction<Plan>> => {
       if (input.from && !input.to)
         throw invalidInput('input.to', 'the node with the copy is missing', 'name it too');
+      const cluster = findWritableCluster(deps, input.cluster, requester);
+      if (!input.to) await scanHosts(cluster, input.service);
+      const removed = !input.to && (await resolveRemovedService(cluster, input.service));
+      if (removed) return removed;
       const resolved = await resolveService(deps, input, requester, {});
       if (!input.to) return resolved;
       const { plan, targets } = resolved;
@@ -97,8 +142,8 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
         return {};
       }
       if (copy) return validateCopy(deps, clusterId, copy);
-      if (listLeftBehind(clusterId, serviceId).length > 0) return {};
       const name = operation.targets[0]?.name ?? serviceId;
+      if (listLeftBehind(clusterId, serviceId).length + listMissing(clusterId, name).length > 0) return {};
       throw new Failure(
         'NOT_FOUND',
         `${name} has not moved away from its data`,
@@ -114,7 +159,7 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {
         if (plan.isUnchanged) return markUnchanged(run, target);
-        await (plan.copy ? acceptCopy(run, plan, plan.copy) : acceptMove(run, plan));
+        await (plan.copy ? acceptCopy(run, plan, plan.copy) : acceptMove(run, plan, target.name));
       }),
   });
 };

@@ -125,7 +125,10 @@ export const predictSpecChanges = async (
     analysis: services.length === 0 ? null : { services, unchecked: [] },
     warnings: [...conflicts.flat(), ...dataWarnings, ...(wait ? warnAboutShortDeadline(started, wait) : [])],
     isVerified: true,
-    requested: { services: changes.flatMap(toRequestedService) },
+    requested: {
+      services: changes.flatMap(toRequestedService),
+      newServices: changes.flatMap(({ current, spec }) => (!current && spec ? [spec] : [])),
+    },
   };
 };
 

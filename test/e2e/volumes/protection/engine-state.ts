@@ -8,6 +8,7 @@ import type { DataService, Round } from './round.ts';
 export type EngineNode = {
   ID: string;
   UpdatedAt: string;
+  Version: { Index: number };
   Description: { Hostname: string };
   Spec: { Role: string; Availability: string; Labels?: Record<string, string> };
   Status: { State: string };

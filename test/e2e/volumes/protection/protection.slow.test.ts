@@ -9,17 +9,19 @@ import { checkEngines, steps } from './steps.ts';
 
 type StepName = keyof typeof steps;
 
-const randomSteps = Number(process.env.SKEP_VOLUME_STEPS ?? 12);
+const randomSteps = Number(process.env.SKEP_VOLUME_STEPS ?? 10);
 /** New services follow after this many steps, because a global service soon has data on every node. */
 const stepsPerRound = Math.min(10, Math.ceil(randomSteps / 2));
 /** The level DATA has more rounds, because no pins cover for its checks. */
 const levels: Level[] = ['DATA', 'FULL', 'DATA'];
 /** Every run begins with these, so that a short one has each main risk. */
 const opening: [StepName, DataService['kind']][] = [
+  ['freeRoom', 'replicated'],
   ['moveLabel', 'periodic'],
   ['moveLabel', 'global'],
   ['moveLabel', 'replicated'],
   ['labelDownNode', 'replicated'],
+  ['deleteVolume', 'replicated'],
 ];
 const weightedSteps: StepName[] = [
   ...Array<StepName>(8).fill('pair'),
@@ -28,6 +30,8 @@ const weightedSteps: StepName[] = [
   ...Array<StepName>(2).fill('togglePower'),
   'moveLabel',
   'labelDownNode',
+  'deleteVolume',
+  'freeRoom',
 ];
 
 it(

@@ -47,11 +47,21 @@ const setAvailability = (worker: Member, availability: 'ACTIVE' | 'PAUSE' | 'DRA
 });
 
 /** An update is detached, because its task may have to wait for a node. */
-const updateService = ({ name }: DataService, text: string, fields: object): Request => ({
+const updateService = ({ name }: Pick<DataService, 'name'>, text: string, fields: object): Request => ({
   text: `${text} ${name}`,
   mutation: 'updateService',
   input: { service: name, resolveImage: false, detach: true, ...fields },
 });
+
+export const setReplicas = (service: DataService, replicas: number): Request =>
+  updateService(service, replicas === 0 ? 'stop' : 'start', { replicas });
+
+/** Each of these releases the reservation of a service with one replica. */
+export const listReleases = (name: string): Request[] => [
+  { text: `remove ${name}`, mutation: 'removeService', input: { service: name } },
+  { text: `stop ${name}`, mutation: 'scaleService', input: { services: [{ service: name, replicas: 0 }] } },
+  updateService({ name }, 'reserve less for', { resources: { memoryReservationBytes: 2 ** 23 } }),
+];
 
 const toggleConstraint = (state: EngineState, service: DataService): Request => {
   const [own, any] = [toLabelConstraint(service.name), 'node.role==worker'];
@@ -83,7 +93,7 @@ export const pickRequest = ({ lab, random }: Round, state: EngineState, service:
     toggleConstraint(state, service),
     replicas === undefined || random.below(3) === 0
       ? { ...updateService(service, 'mount another volume in', { mounts }), mayBeRefused: true }
-      : updateService(service, replicas === 0 ? 'start' : 'stop', { replicas: 1 - replicas }),
+      : setReplicas(service, 1 - replicas),
   ];
   return random.pick([toggleLabel, toggleLabel, toggleAvailability, random.pick(serviceRequests)]);
 };

@@ -19,7 +19,7 @@ export type DataService = {
   name: string;
   /** The worker on which it first ran. */
   home: Member;
-  /** The workers that have its rows. Only a global service gets further ones. */
+  /** The workers that have its rows. Only a global service gets further ones. It is empty after a deletion. */
   workersWithRows: Set<Member>;
 };
 
@@ -30,6 +30,8 @@ export type Round = {
   services: DataService[];
   /** At most one worker is powered off at a time. */
   failed: Member | null;
+  /** More than half of a node's memory. The replicated service reserves it. */
+  reservation: { Reservations: { MemoryBytes: number } };
   /** A task is checked once, because later changes say nothing about its start. */
   checkedTaskIds: Set<string>;
 };
@@ -57,13 +59,8 @@ const settings = {
   periodic: { command: ['sh', '-c', 'sleep 1; exit 0'], labels: { 'skep.kind': 'periodic' } },
 };
 
-/** The preview of a new service scans the hosts, which Skep otherwise does a moment after the task has started. */
-const isVolumeOfRunningTask = async (
-  lab: Lab,
-  source: string,
-  tasks: { state: string }[],
-): Promise<boolean> => {
-  if (!tasks.some(({ state }) => state === 'RUNNING')) return false;
+/** The preview of a new service scans the hosts, which Skep otherwise does a moment after a task has changed. */
+export const scanForVolume = async (lab: Lab, source: string): Promise<boolean> => {
   const mounts = [{ type: 'VOLUME', source, target: '/data' }];
   const input = { name: 'preview', image: 'bb:1', resolveImage: false, mounts, dryRun: true };
   const { warnings } = await lab.perform('createService', input);
@@ -71,8 +68,7 @@ const isVolumeOfRunningTask = async (
 };
 
 const startService = async (
-  lab: Lab,
-  level: Level,
+  { lab, level, reservation }: Pick<Round, 'lab' | 'level' | 'reservation'>,
   { kind, name, home }: Pick<DataService, 'kind' | 'name' | 'home'>,
 ): Promise<DataService> => {
   await callDocker(home.host, 'POST', '/volumes/create', { Name: name });
@@ -85,6 +81,7 @@ const startService = async (
     template: {
       Placement: { Constraints: [toLabelConstraint(name)] },
       RestartPolicy: { Condition: 'any', Delay: kind === 'periodic' ? 30e9 : 1e8 },
+      ...(kind === 'replicated' && { Resources: reservation }),
     },
     updateConfig: { Parallelism: 1, Monitor: 1e8 },
     ...settings[kind],
@@ -95,7 +92,11 @@ const startService = async (
         `{ service(id: "${id}") { constraints data { source } tasks { state } } }`,
       );
       // A global service gets neither a home nor a pin.
-      if (kind === 'global') return isVolumeOfRunningTask(lab, name, service.tasks);
+      if (kind === 'global')
+        return (
+          service.tasks.some(({ state }: { state: string }) => state === 'RUNNING') &&
+          scanForVolume(lab, name)
+        );
       expect(service.data).toEqual([{ source: name }]);
       return level === 'DATA' || kind === 'periodic' || service.constraints.join().includes('skep.pin.');
     },
@@ -114,10 +115,21 @@ export const startRound = async (lab: Lab, random: Random, level: Level, number:
   }, 'no service is left');
   await lab.succeed('updateCluster', { protection: level });
   await lab.succeed('setNodeAvailability', { nodes: lab.workers.map(getHostname), availability: 'ACTIVE' });
+  const [node] = await callDocker<{ Description: { Resources: { MemoryBytes: number } } }[]>(
+    lab.manager,
+    'GET',
+    '/nodes',
+  );
+  const reservation = {
+    Reservations: { MemoryBytes: Math.round(0.6 * (node?.Description.Resources.MemoryBytes ?? 0)) },
+  };
   const services = await Promise.all(
     serviceKinds.map((kind) =>
-      startService(lab, level, { kind, name: `${kind}${number}`, home: random.pick(lab.workers) }),
+      startService(
+        { lab, level, reservation },
+        { kind, name: `${kind}${number}`, home: random.pick(lab.workers) },
+      ),
     ),
   );
-  return { lab, random, level, services, failed: null, checkedTaskIds: new Set() };
+  return { lab, random, level, services, failed: null, reservation, checkedTaskIds: new Set() };
 };

@@ -1,5 +1,6 @@
 // The steps of the model test of protection, and the checks after each.
 import { expect } from 'vitest';
+import { at } from '../../../support/at.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { writeRow } from '../lab.ts';
@@ -13,8 +14,9 @@ import {
   listTasksWithoutData,
   readEngineState,
 } from './engine-state.ts';
-import { addLabel, pickRequest, type Request, removeLabel } from './requests.ts';
-import { type DataService, powerOff, powerOn, type Round } from './round.ts';
+import { freeRoom } from './free-room.ts';
+import { addLabel, pickRequest, type Request, removeLabel, setReplicas } from './requests.ts';
+import { type DataService, powerOff, powerOn, type Round, scanForVolume } from './round.ts';
 
 /** `excused` is the service that an outside event may have moved. */
 type StepResult = { text: string; excused?: DataService | undefined };
@@ -26,6 +28,7 @@ const isHarmless = ({ services }: Round, before: EngineState, requests: readonly
   const state = structuredClone(before);
   for (const { widen } of requests) widen?.(state);
   const staysHome = (service: DataService): boolean =>
+    service.workersWithRows.size > 0 &&
     state.nodes.every((node) => node === getNode(state, service.home) || !isEligible(state, service, node));
   return services.every(staysHome) && !requests.some(({ mayBeRefused }) => mayBeRefused);
 };
@@ -72,6 +75,23 @@ export const steps = {
     const labelled = await send(round, () => [addLabel(service, failed)]);
     await powerOn(round);
     return { text: `while ${getHostname(failed)} is Down, ${unlabelled.text}, then ${labelled.text}` };
+  },
+  /** No later request of the round may give the replicated service a task. */
+  deleteVolume: async (round) => {
+    const service = at(round.services, 0);
+    await powerOn(round);
+    const stopped = await send(round, () => [setReplicas(service, 0)]);
+    await round.lab.eraseVolume(service.home, service.name);
+    service.workersWithRows.clear();
+    const started = await send(round, () => [setReplicas(service, 1)]);
+    const labelled = await send(round, () => [addLabel(service, service.home)]);
+    // Skep could not learn of the deletion if a later step powered the host off first.
+    await scanForVolume(round.lab, service.name);
+    return { text: `${stopped.text}, delete its volume, ${started.text}, then ${labelled.text}` };
+  },
+  freeRoom: async (round, service): Promise<StepResult> => {
+    const text = await freeRoom(round, at(round.services, 0));
+    return text === null ? steps.single(round, service) : { text };
   },
   togglePower: async (round) => {
     if (!round.failed) return failWorker(round, round.random.pick(round.lab.workers));

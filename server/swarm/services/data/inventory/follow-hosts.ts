@@ -67,8 +67,10 @@ export const followHosts = async (deps: Deps): Promise<void> => {
   const unusedByNode = new Map<string, number>();
   const followedFields = ['hostId', 'clusterId', 'nodeId', 'hostname', 'move'] as const;
   await mapInSlices(deps.inventory.listAll().reverse(), (record) => {
-    const unused = hasService(deps.state, record) ? 0 : (unusedByNode.get(record.nodeId) ?? 0) + 1;
-    if (unused > 0) unusedByNode.set(record.nodeId, unused);
+    // Vanished volumes have a limit of their own, so that they displace no existing one.
+    const key = record.vanished ? `vanished ${record.nodeId}` : record.nodeId;
+    const unused = hasService(deps.state, record) ? 0 : (unusedByNode.get(key) ?? 0) + 1;
+    if (unused > 0) unusedByNode.set(key, unused);
     const updated = unused > maxUnusedRecords ? null : followHost(deps, record);
     if (updated === null) removed.push(record);
     else if (followedFields.some((field) => updated[field] !== record[field])) saved.push(updated);

@@ -3,51 +3,22 @@
 import type { Clock } from '../../../../../shared/clock.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
-import type { HostResources } from '../../../nodes/impact/local-data.ts';
 import { type ResourceDeps, readHostResources } from '../../../nodes/impact/read-resources.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { toCachedImpactService, toImpactTasks } from '../../impact-state.ts';
 import { isScheduled, restartsAfterSuccess } from '../../kinds/service-kind.ts';
 import type { CachedService, SwarmState } from '../../state.ts';
-import { assignSlots } from './assign-slots.ts';
+import { computeChange, type Examination } from './compute-change.ts';
 import { hasService, mayReachCopy } from './follow-hosts.ts';
-import {
-  type DataHome,
-  findHomesInHistory,
-  type HomeContext,
-  hasRun,
-  isNewPlace,
-  isSamePlace,
-  listCurrentPlaces,
-  updateHomes,
-} from './homes.ts';
-import type { Inventory, InventoryChange } from './inventory.ts';
-import { createRecord, type DataRecord, holdsLocalData } from './record.ts';
-import { findStaleCopy } from './stale-copies.ts';
+import { findHomesInHistory, hasRun, isSamePlace, listCurrentPlaces } from './homes.ts';
+import type { Inventory } from './inventory.ts';
+import { createRecord, type DataRecord, holdsLocalData, isRecordOf } from './record.ts';
+import { isExpectedVolume } from './vanished-volumes.ts';
 
 type Deps = ResourceDeps & { state: SwarmState; inventory: Inventory; clock: Clock };
 
-type Examination = {
-  service: CachedService;
-  /** All tasks of the service. The context lacks those whose data was given up. */
-  tasks: readonly Task[];
-  context: HomeContext;
-  /** The service's own homes, or those of a removed service of the same name. */
-  records: readonly DataRecord[];
-  /** The tasks that have run since the last examination, or since data was given up. They may already have stopped. */
-  newTasks: readonly Task[];
-  /** The data that it has given up. Where its earlier tasks ran then no longer counts. */
-  givenUp: readonly DataRecord[];
-};
-
 /** The interval for checking whether data that was left behind still exists. */
 export const recheckMs = 30_000;
-
-const isMissing = ({ kind, source }: DataHome, resources: HostResources | undefined): boolean =>
-  kind === 'VOLUME' ? resources?.volumes.has(source) === false : resources?.paths.get(source) === 'MISSING';
-
-const markAsPast = (home: DataHome): DataHome =>
-  home.move ? { ...home, move: { ...home.move, isPast: true } } : home;
 
 /** Wider than `isGivenUp`, which only a decommission sets: this includes accepted moves and disposable data. */
 const isNoLongerExpected = ({ role, isExempt, givenUpAt }: DataRecord): boolean =>
@@ -64,8 +35,11 @@ const usedGivenUpData = ({ nodeId, createdAt }: Task, givenUp: readonly DataReco
 const hasRunSinceGivingUp = ({ updatedAt }: Task, givenUp: readonly DataRecord[]): boolean =>
   givenUp.some(({ givenUpAt }) => givenUpAt) && !givenUp.some((record) => wasGivenUpAfter(record, updatedAt));
 
-/** Queries only the hosts of new places, of inherited homes and of data that was left behind. */
-const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examination[]) => {
+/**
+ * Queries only the hosts of new places, of inherited homes and of data that was left behind. Only the services that were
+ * queried get the result, which lacks the volumes of the others.
+ */
+const addResources = async (deps: Deps, { nodes }: Cluster, items: readonly Examination[]) => {
   const nodeIds = new Set<string>();
   const queried = items.filter(({ service, context, records }) => {
     const unknown = [
@@ -75,10 +49,14 @@ const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examinati
       ].filter((place) => !records.some((home) => home.isShared !== null && isSamePlace(home, place, nodes))),
       ...records.filter(({ move, serviceId }) => move !== null || serviceId !== service.id),
     ];
-    for (const { nodeId } of unknown) nodeIds.add(nodeId);
-    return unknown.length > 0;
+    if (unknown.length === 0) return false;
+    const reachable = records.filter(
+      (record) => isExpectedVolume(record) && nodes.get(record.nodeId)?.status.state === 'READY',
+    );
+    for (const { nodeId } of [...unknown, ...reachable]) nodeIds.add(nodeId);
+    return true;
   });
-  return readHostResources(
+  const resources = await readHostResources(
     deps,
     {
       nodes: [...nodeIds].filter((id) => !mayReachCopy(deps, id)).flatMap((id) => nodes.get(id) ?? []),
@@ -89,89 +67,10 @@ const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examinati
     },
     queried.map(({ context }) => ({ ...context.service, image: null })),
   );
-};
-
-const computeHomes = (
-  { service, context, records, newTasks, givenUp }: Examination,
-  now: Date,
-): DataHome[] => {
-  if (records.length === 0 && givenUp.length === 0)
-    return updateHomes(context, findHomesInHistory(context, now), now).map(markAsPast);
-  const hasNoData = (record: DataRecord): boolean =>
-    (record.serviceId !== service.id || (record.move !== null && record.isShared !== null)) &&
-    (record.isEmpty === true || isMissing(record, context.resources.get(record.nodeId)));
-  const homes = assignSlots(
-    context,
-    records.filter((record) => !hasNoData(record)),
-    service.replicas ?? 0,
+  const isQueried = new Set(queried);
+  return items.map((item) =>
+    isQueried.has(item) ? { ...item, context: { ...item.context, resources } } : item,
   );
-  const missed = findHomesInHistory({ ...context, tasks: newTasks }, now).filter((place) =>
-    isNewPlace(place, [...homes, ...records.filter(hasNoData)], context.nodes),
-  );
-  return updateHomes(context, [...missed, ...homes], now);
-};
-
-/** A home forgets its move when the service stops, and no scan can tell whose data the other place has. */
-const toSubstituteRecords = (inventory: Inventory, home: DataRecord): DataRecord[] => {
-  if (!home.move) return [];
-  const { clusterId, serviceId, serviceName, kind, mount } = home;
-  const { nodeId, hostname, source } = home.move;
-  const known = inventory.listOnNode(nodeId).find((record) => record.source === source);
-  if (known?.serviceId && (known.role !== 'OTHER' || known.serviceName !== serviceName)) return [];
-  const place = { clusterId, serviceId, serviceName, kind, mount, nodeId, hostname, source };
-  return [createRecord({ ...known, ...place, role: 'OTHER', isEmpty: null })];
-};
-
-const computeChange = (inventory: Inventory, item: Examination, now: Date): InventoryChange => {
-  const { service, context, records, givenUp } = item;
-  const user = { clusterId: service.clusterId, serviceId: service.id, serviceName: service.name };
-  // Only tasks have the mounts' options, so a service that is scaled to zero keeps its homes as they are.
-  const substitutes =
-    service.replicas === 0 ? records.flatMap((home) => toSubstituteRecords(inventory, home)) : [];
-  if (context.tasks.length === 0)
-    return { saved: [...records.map((home) => ({ ...home, ...user, move: null })), ...substitutes] };
-  const findMount = ({ mount }: DataHome) => context.service.mounts.find(({ source }) => source === mount);
-  const places = listCurrentPlaces(context);
-  const findCopy = (place: DataHome) => findStaleCopy(inventory.listOnNode(place.nodeId), place);
-  // Once the current copy is given up, a stale copy on which the service runs is all the data that it has.
-  const isLastCopy = ({ source }: DataHome): boolean =>
-    givenUp.some((record) => record.isGivenUp && record.source === source) &&
-    !records.some((home) => home.source === source && home.slot !== null);
-  const findStale = (place: DataHome) => (isLastCopy(place) ? undefined : findCopy(place));
-  const modified = places
-    .flatMap((place) => findStale(place) ?? [])
-    .map((copy) => ({ ...copy, stale: { ...copy.stale, isModified: true } }));
-  const homes = computeHomes(item, now)
-    .filter((home) => !findStale(home))
-    .map((home) => {
-      const isHere = ({ nodeId, source }: DataHome): boolean =>
-        nodeId === home.nodeId && source === home.source;
-      const previous = records.find(isHere);
-      return createRecord({
-        ...previous,
-        ...home,
-        ...user,
-        isExempt: home.isShared === null && findMount(home)?.isDeclaredShared === true,
-        ...(previous?.isEmpty && places.some(isHere) && { isEmpty: null }),
-      });
-    });
-  const former = records.filter(({ id }) => !homes.some((home) => home.id === id));
-  const superseded = homes.flatMap(({ nodeId, source }) =>
-    inventory.listOnNode(nodeId).filter((other) => other.role === 'OTHER' && other.source === source),
-  );
-  const revived = homes.flatMap((home) => findCopy(home) ?? []);
-  const retired = former.map(
-    (home): DataRecord => ({
-      ...home,
-      role: 'OTHER',
-      move: null,
-      isExempt: findMount(home)?.holdsData === false,
-    }),
-  );
-  return {
-    saved: [...homes, ...retired, ...modified, ...substitutes],
-    removed: [...superseded, ...revived, ...former.filter(({ isShared }) => isShared !== false)],
-  };
 };
 
 export const createServiceFollower = (deps: Deps) => {
@@ -218,12 +117,12 @@ export const createServiceFollower = (deps: Deps) => {
           knownIds ? !knownIds.has(task.id) : hasRunSinceGivingUp(task, givenUp),
         ),
         givenUp,
+        orphans,
         records: stored.get(service.id) ?? orphans.filter(({ serviceName }) => serviceName === service.name),
       };
     });
-    const resources = await readResources(deps, cluster, items);
-    const changes = await mapInSlices(items, (item) =>
-      computeChange(inventory, { ...item, context: { ...item.context, resources } }, now),
+    const changes = await mapInSlices(await addResources(deps, cluster, items), (item) =>
+      computeChange(inventory, item, now),
     );
     await inventory.apply({
       saved: changes.flatMap(({ saved = [] }) => saved),
@@ -284,6 +183,16 @@ export const createServiceFollower = (deps: Deps) => {
     markAsDue(clusterId, serviceId);
   };
 
+  /** Gives up the vanished volumes of a service, and the data that it seems to have had under another name. */
+  const giveUpMissingData = (clusterId: string, name: string): Promise<void> =>
+    inventory.apply({
+      saved: inventory
+        .listInCluster(clusterId)
+        .filter((record) => isRecordOf(name, record))
+        .map(({ predecessorId: _, ...record }) => record),
+      removed: inventory.listVanished(clusterId).filter((record) => isRecordOf(name, record)),
+    });
+
   const giveUpData = async (nodeId: string, serviceNames: readonly string[]): Promise<string[]> => {
     const givenUpAt = clock.now().toISOString();
     const removed = inventory
@@ -302,5 +211,5 @@ export const createServiceFollower = (deps: Deps) => {
     return serviceNames.filter((name) => removed.some(({ serviceName }) => serviceName === name));
   };
 
-  return { examineCluster, listLostData, acceptMove, giveUpData };
+  return { examineCluster, listLostData, acceptMove, giveUpMissingData, giveUpData };
 };

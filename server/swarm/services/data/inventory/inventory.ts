@@ -1,4 +1,5 @@
-// Stores the inventory of data, and indexes it by node and by service.
+// Stores the inventory of data, and indexes it by node and by service. A vanished volume is no place of data, so only
+// `listVanished` and `listAll` return its record.
 import { isDeepStrictEqual } from 'node:util';
 import type { Database, Transaction } from '../../../../platform/database/database.ts';
 import { createRecord, type DataRecord } from './record.ts';
@@ -10,6 +11,7 @@ export type JointWrite = { write(tx: Transaction): Promise<unknown>; onCommit?()
 
 type ClusterIndex = {
   records: DataRecord[];
+  vanished: DataRecord[];
   homes: Map<string, DataRecord[]>;
   byService: Map<string, DataRecord[]>;
 };
@@ -29,16 +31,17 @@ export const loadInventory = async (db: Database) => {
   const put = (record: DataRecord): void => {
     if (records.get(record.id)?.nodeId !== record.nodeId) remove(record.id);
     records.set(record.id, record);
+    if (record.vanished) return;
     byNode.set(record.nodeId, (byNode.get(record.nodeId) ?? new Map()).set(record.id, record));
   };
   const getIndex = (clusterId: string): ClusterIndex => {
     const cached = byCluster.get(clusterId);
     if (cached) return cached;
-    const index: ClusterIndex = { records: [], homes: new Map(), byService: new Map() };
+    const index: ClusterIndex = { records: [], vanished: [], homes: new Map(), byService: new Map() };
     for (const record of records.values()) {
       if (record.clusterId !== clusterId) continue;
-      index.records.push(record);
-      if (record.serviceId === null) continue;
+      (record.vanished ? index.vanished : index.records).push(record);
+      if (record.serviceId === null || record.vanished) continue;
       const serviceRecords = index.byService.get(record.serviceId) ?? [];
       serviceRecords.push(record);
       index.byService.set(record.serviceId, serviceRecords);
@@ -56,6 +59,7 @@ export const loadInventory = async (db: Database) => {
   return {
     listAll: (): DataRecord[] => [...records.values()],
     listInCluster: (clusterId: string): readonly DataRecord[] => getIndex(clusterId).records,
+    listVanished: (clusterId: string): readonly DataRecord[] => getIndex(clusterId).vanished,
     listOfService: (clusterId: string, serviceId: string): readonly DataRecord[] =>
       getIndex(clusterId).byService.get(serviceId) ?? [],
     /** Returns the oldest record first. */

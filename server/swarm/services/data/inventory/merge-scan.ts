@@ -2,10 +2,21 @@
 import type { ResultOf } from '../../../../../protocol/results.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import { disposableLabel, isSelectedByLabel, sharedVolumesLabel } from '../../../nodes/impact/local-data.ts';
+import type { Task } from '../../../tasks/tasks.ts';
 import type { SwarmState } from '../../state.ts';
 import { hasService, maxUnusedRecords } from './follow-hosts.ts';
+import { updateImageVolumes } from './image-volumes.ts';
 import type { InventoryChange } from './inventory.ts';
 import { createRecord, type DataRecord } from './record.ts';
+import {
+  compareVolume,
+  hasTaskOf,
+  isExpectedVolume,
+  isSameVolume,
+  markAsStarted,
+  toVanishedRecord,
+  toVolumeIdentity,
+} from './vanished-volumes.ts';
 
 type ReportedVolume = ResultOf<'ReadVolumes'>['volumes'][number];
 
@@ -17,6 +28,11 @@ export type HostScan = {
   resources: ResultOf<'ReadLocalResources'> | null;
   /** The records that existed before the host was read. A newer one may have a volume that the scan lacks. */
   earlierIds: ReadonlySet<string>;
+  /** The records whose volumes were known to exist before the host was read. */
+  expectedIds: ReadonlySet<string>;
+  /** The tasks that ran on the node both before and after the host was read. */
+  tasks: readonly Task[];
+  now: Date;
 };
 
 /** Docker names anonymous volumes like this. Only engines from 23.0 on also label them. */
@@ -39,6 +55,7 @@ const describeUse = (state: SwarmState, clusterId: string, volume: ReportedVolum
     serviceId,
     serviceName: nameParts.slice(0, -2).join('.'),
     ...(service && {
+      isGlobal: service.mode === 'GLOBAL' && Boolean(mount?.source),
       isExempt: service.labels.some(
         ({ key, value }) =>
           (key === disposableLabel || (key === sharedVolumesLabel && Boolean(mount?.source))) &&
@@ -67,11 +84,61 @@ const isTracked = (volume: ReportedVolume): boolean => {
     : hasTask || volume.containers.length === 0;
 };
 
+/** Returns the changes to the records of vanished volumes. One that is listed again unchanged was never deleted. */
+const findVanished = (
+  records: readonly DataRecord[],
+  known: readonly DataRecord[],
+  { volumes, earlierIds, expectedIds, now }: HostScan,
+): Required<InventoryChange> => {
+  const volumesByName = new Map(volumes.map((volume) => [volume.name, volume]));
+  const compare = ({ source, identity }: DataRecord) => {
+    const volume = volumesByName.get(source);
+    return volume ? compareVolume(identity, volume) : 'MISSING';
+  };
+  const added = records
+    .filter((record) => expectedIds.has(record.id) && isExpectedVolume(record))
+    .filter((record) => compare(record) === 'MISSING' || compare(record) === 'NEW')
+    .map((record) => toVanishedRecord(record, now));
+  // A scan that began before the deletion still lists the volume.
+  const earlier = known.filter(({ id }) => earlierIds.has(id));
+  const saved = [...earlier, ...added].map((record) => {
+    const volume = volumesByName.get(record.source);
+    return volume && hasTaskOf(record, volume) ? markAsStarted(record) : record;
+  });
+  const replaced = known.filter((record) => added.some((other) => isSameVolume(record, other)));
+  return { saved, removed: [...replaced, ...earlier.filter((record) => compare(record) === 'SAME')] };
+};
+
+/** Adds what later scans compare with. @param records all of the node, as this scan has found them. */
+const addBaselines = (
+  records: readonly DataRecord[],
+  { node, volumes, tasks, now }: HostScan,
+): DataRecord[] =>
+  records.map(({ identity: _, ...record }) => {
+    const volume = isExpectedVolume(record) && volumes.find(({ name }) => name === record.source);
+    const task =
+      record.role === 'HOME' &&
+      tasks.find(({ serviceId, slot }) => serviceId === record.serviceId && slot === record.slot);
+    return {
+      ...record,
+      ...(volume && { identity: toVolumeIdentity(volume, node.engineVersion ?? '') }),
+      ...(task && {
+        imageVolumes: updateImageVolumes(record.imageVolumes, {
+          image: task.image ?? '',
+          ageMs: now.getTime() - Date.parse(task.createdAt),
+          volumes: records.filter(({ taskId }) => taskId === task.id),
+        }),
+      }),
+    };
+  });
+
+/** @param vanished the records of the node's vanished volumes, which `records` lacks. */
 export const mergeScan = (
   state: SwarmState,
-  records: readonly DataRecord[],
-  { clusterId, node, hostId, volumes, resources, earlierIds }: HostScan,
+  { records, vanished }: Record<'records' | 'vanished', readonly DataRecord[]>,
+  scan: HostScan,
 ): InventoryChange => {
+  const { clusterId, node, hostId, volumes, resources, earlierIds } = scan;
   const volumesByName = new Map(volumes.map((volume) => [volume.name, volume]));
   const sharing = new Map(resources?.volumes.map(({ name, isShared }) => [name, isShared]));
   const knownSources = new Set(records.map(({ source }) => source));
@@ -82,7 +149,7 @@ export const mergeScan = (
     .map(({ name }) => createRecord({ ...location, kind: 'VOLUME', source: name, role: 'OTHER' }));
   const saved = [...records, ...discovered].flatMap((record): DataRecord[] => {
     const volume = volumesByName.get(record.source);
-    if (!volume) return [];
+    if (!volume) return record.kind === 'BIND' ? [record] : [];
     const isInUse = earlierIds.has(record.id) && isMounted(volume);
     if (record.isGivenUp && !isInUse) return [record];
     const { copiedBy: _copiedBy, isGivenUp: _isGivenUp, ...unlabelled } = record;
@@ -103,5 +170,6 @@ export const mergeScan = (
   const removed = records.filter(
     (record) => earlierIds.has(record.id) && isMissing(record) && !isFollowed(record),
   );
-  return { saved, removed };
+  const losses = findVanished(records, vanished, scan);
+  return { saved: [...addBaselines(saved, scan), ...losses.saved], removed: [...removed, ...losses.removed] };
 };

@@ -3,6 +3,12 @@ import { uuidv7 } from '../../../../platform/ids.ts';
 import { formatAnonymousData, formatLocalData } from '../../../nodes/impact/local-data.ts';
 import type { DataHome } from './homes.ts';
 
+/** Tells a volume from a later one of the same name. `container` is the newest one that mounts it. */
+export type VolumeIdentity = { createdAt: string | null; container: string | null };
+
+/** An image, and the paths of the anonymous volumes that its tasks get. */
+export type ImageVolumes = { image: string; paths: string[] };
+
 /** It is stored as JSON. A volume that several services use has a record for each. */
 export type DataRecord = DataHome & {
   id: string;
@@ -38,6 +44,16 @@ export type DataRecord = DataHome & {
   path: string | null;
   /** The running task that has an anonymous volume. */
   taskId: string | null;
+  /** A global service keeps data here. Such a service has no homes. */
+  isGlobal?: boolean;
+  /** The volume as the last scan saw it. Only the volumes that a service would miss have it. */
+  identity?: VolumeIdentity | undefined;
+  /** The volume was deleted outside Skep. `hasStarted` means that the service has run without it since. */
+  vanished?: { since: string; hasStarted: boolean };
+  /** The id of the home that this service seems to have had before its stack was renamed. */
+  predecessorId?: string;
+  /** The last image that is known to have kept its data in this home. */
+  imageVolumes?: ImageVolumes;
 };
 
 type Identity = Pick<DataRecord, 'clusterId' | 'kind' | 'source' | 'nodeId' | 'hostname'>;

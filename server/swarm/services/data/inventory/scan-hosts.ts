@@ -8,12 +8,13 @@ import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import { type ResourceDeps, readNodeResources } from '../../../nodes/impact/read-resources.ts';
-import type { Task } from '../../../tasks/tasks.ts';
+import { isRunning, type Task } from '../../../tasks/tasks.ts';
 import type { SwarmState } from '../../state.ts';
 import { mayReachCopy } from './follow-hosts.ts';
 import type { Inventory, InventoryChange } from './inventory.ts';
 import { isAnonymousVolume, isMounted, mergeScan } from './merge-scan.ts';
 import type { DataRecord } from './record.ts';
+import { isExpectedVolume } from './vanished-volumes.ts';
 
 type Deps = ResourceDeps &
   Pick<Platform, 'clock' | 'log'> & {
@@ -69,11 +70,22 @@ export const createHostScanner = (deps: Deps) => {
       await hosts.change(id, { volumesReadAt: now });
   };
 
+  /** Returns the running tasks of the services that have a home on this node. */
+  const listTasksAtHome = (clusterId: string, nodeId: string): Task[] => {
+    const homes = inventory.listOnNode(nodeId).filter(({ role }) => role === 'HOME');
+    return [...new Set(homes.map(({ serviceId }) => serviceId ?? ''))]
+      .flatMap((id) => state.tasks(clusterId, id))
+      .filter((task) => task.nodeId === nodeId && isRunning(task));
+  };
+
   /** @returns the records that may be empty, or null if the host cannot be read. */
   const listVolumes = async (clusterId: string, node: NodeObservation): Promise<DataRecord[] | null> => {
     const host = findHost(node.id, 'ReadVolumes');
     if (!host) return null;
-    const earlier = inventory.listOnNode(node.id);
+    const listVanished = (): DataRecord[] =>
+      inventory.listVanished(clusterId).filter(({ nodeId }) => nodeId === node.id);
+    const earlier = [...inventory.listOnNode(node.id), ...listVanished()];
+    const earlierTaskIds = new Set(listTasksAtHome(clusterId, node.id).map(({ id }) => id));
     const { volumes } = await commands.read(host.id, { kind: 'ReadVolumes' }, listTimeoutMs);
     if (volumes.length + earlier.length === 0) return recordScan(host).then(() => []);
     const names = volumes.map(({ name }) => name).filter((name) => !isAnonymousVolume(name));
@@ -83,8 +95,22 @@ export const createHostScanner = (deps: Deps) => {
         ? await readNodeResources(deps, node.id, { volumes: names, paths, images: [] })
         : null;
     const earlierIds = new Set(earlier.map(({ id }) => id));
-    const scan = { clusterId, node, hostId: host.id, volumes, resources, earlierIds };
-    await update(() => mergeScan(state, inventory.listOnNode(node.id), scan));
+    const expectedIds = new Set(earlier.filter(isExpectedVolume).map(({ id }) => id));
+    const tasks = listTasksAtHome(clusterId, node.id).filter(({ id }) => earlierTaskIds.has(id));
+    const scan = {
+      clusterId,
+      node,
+      hostId: host.id,
+      volumes,
+      resources,
+      earlierIds,
+      expectedIds,
+      tasks,
+      now: clock.now(),
+    };
+    await update(() =>
+      mergeScan(state, { records: inventory.listOnNode(node.id), vanished: listVanished() }, scan),
+    );
     await recordScan(host);
     // A named volume counts as data while it is mounted, because it was declared to be written to.
     const unmounted = new Set(volumes.filter((volume) => !isMounted(volume)).map(({ name }) => name));
@@ -162,7 +188,8 @@ export const createHostScanner = (deps: Deps) => {
     const [last, atMs] = [lastScans.get(node.id), clock.monotonicMs()];
     const isCurrent =
       last?.taskIds.size === tasks.length && tasks.every(isScanned) && atMs - last.atMs < rescanMs;
-    if (isCurrent && !failures.has(node.id)) return;
+    const lacksIdentity = (record: DataRecord): boolean => isExpectedVolume(record) && !record.identity;
+    if (isCurrent && !failures.has(node.id) && !inventory.listOnNode(node.id).some(lacksIdentity)) return;
     const records = await tryListVolumes(clusterId, node);
     if (!records) return;
     lastScans.set(node.id, { taskIds: new Set(tasks.map(({ id }) => id)), atMs });

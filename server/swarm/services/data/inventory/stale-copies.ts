@@ -42,6 +42,12 @@ export const findCurrentCopy = (records: readonly DataRecord[], copy: DataRecord
 export const isFromLaterMove = ({ copiedBy = '', stale }: Pick<DataRecord, 'copiedBy' | 'stale'>): boolean =>
   copiedBy > (stale?.operationId ?? '');
 
+/** Whether this vanished volume is the source of the move, and so was deleted only after it had been copied. */
+export const isRescuedBy = (
+  { from, data }: CompletedMove,
+  { nodeId, source, vanished }: DataRecord,
+): boolean => !vanished?.hasStarted && nodeId === from.nodeId && data.some((item) => item.source === source);
+
 /** Applying the same move again changes nothing that matters. @param records those of the cluster. */
 export const toMoveChange = (
   records: readonly DataRecord[],

@@ -20,6 +20,7 @@ import { createHostScanner, type RecordFilter } from './scan-hosts.ts';
 import {
   type CompletedMove,
   findStaleCopy,
+  isRescuedBy,
   isStaleCopy,
   type StaleCopy,
   toMoveChange,
@@ -28,6 +29,7 @@ import {
 export type DataTracker = Awaited<ReturnType<typeof createDataTracker>>;
 
 const minIntervalMs = 200;
+const minScanIntervalMs = 1_000;
 /** After this time, a preview uses the records as they are, and the scan continues in the background. */
 const refreshTimeoutMs = 3_000;
 /** A protected cluster refuses to drop an anonymous volume that may have been filled, so it waits this much longer. */
@@ -45,7 +47,7 @@ export const createDataTracker = async (
   const inventory = await loadInventory(db);
   const onError = (err: unknown): void => log.error({ err }, 'the inventory of data was not updated');
   const followLoop = createLoop({ intervalMs: recheckMs, minIntervalMs, onError, clock });
-  const scanLoop = createLoop({ intervalMs: recheckMs, onError, clock });
+  const scanLoop = createLoop({ intervalMs: recheckMs, minIntervalMs: minScanIntervalMs, onError, clock });
   const limit = createConcurrencyLimit(1);
   const exclusively = <Result>(work: () => Promise<Result>): Promise<Result | undefined> =>
     limit(async () => (followLoop.signal.aborted ? undefined : work()));
@@ -59,25 +61,30 @@ export const createDataTracker = async (
 
   const listReadableClusters = (): Cluster[] =>
     clusters.list().filter(({ id, readError }) => !readError && state.readAt(id).tasks !== null);
-  let globalTaskIds = new Set<string>();
-  /** Only a scan records the volumes of a global service, and its node may fail before the next regular one. */
-  const scanNewGlobalTasks = (): void => {
-    const ids = listReadableClusters()
-      .filter(protectsData)
-      .flatMap(({ id }) =>
-        state
-          .services(id)
-          .filter(({ mode, mounts }) => mode === 'GLOBAL' && mounts.length > 0)
-          .flatMap((service) => state.tasks(id, service.id))
-          .flatMap((task) => (task.state === 'RUNNING' ? task.id : [])),
-      );
-    if (ids.some((id) => !globalTaskIds.has(id))) scanLoop.wake();
-    globalTaskIds = new Set(ids);
+  let dataTaskIds = new Set<string>();
+  /**
+   * Only a scan records the volumes of a global service, and tells a volume from a later one of its name. The node may
+   * fail, or the volume be deleted, before the next regular scan.
+   */
+  const scanNewDataTasks = (): void => {
+    const ids = listReadableClusters().flatMap((cluster) => {
+      const homes = inventory.listHomes(cluster.id);
+      return state
+        .services(cluster.id)
+        .filter(
+          ({ id, mode, mounts }) =>
+            homes.has(id) || (mode === 'GLOBAL' && mounts.length > 0 && protectsData(cluster)),
+        )
+        .flatMap((service) => state.tasks(cluster.id, service.id))
+        .flatMap((task) => (task.state === 'RUNNING' ? task.id : []));
+    });
+    if (ids.some((id) => !dataTaskIds.has(id))) scanLoop.wake();
+    dataTaskIds = new Set(ids);
   };
   const followChanges = async (): Promise<void> => {
-    scanNewGlobalTasks();
     await followHosts(deps);
     for (const cluster of listReadableClusters()) await follower.examineCluster(cluster);
+    scanNewDataTasks();
   };
 
   /** The anonymous volumes that were empty, and whose new measurement is overdue, by record id with their scan. */
@@ -149,6 +156,7 @@ export const createDataTracker = async (
     listHomes: inventory.listHomes,
     listInCluster: inventory.listInCluster,
     listOfService: inventory.listOfService,
+    listVanished: inventory.listVanished,
     listOnNode,
     /** Returns the data that only this node has, that of services first. */
     listStoredData: (nodeId: string): DataRecord[] =>
@@ -196,22 +204,33 @@ export const createDataTracker = async (
     listLostData: follower.listLostData,
     acceptMove: (cluster: Cluster, serviceId: string): Promise<void> =>
       limit(() => follower.acceptMove(cluster, serviceId)).then(wake),
+    giveUpMissingData: (clusterId: string, serviceName: string): Promise<void> =>
+      limit(() => follower.giveUpMissingData(clusterId, serviceName)),
     /**
      * Makes the target the home of the data, and its source a stale copy.
      * @param joint is written in the same transaction. If this rejects, neither was stored.
      */
     recordMove: (move: CompletedMove, joint?: JointWrite): Promise<void> =>
-      limit(() =>
-        inventory.apply(toMoveChange(inventory.listInCluster(move.clusterId), move, clock.now()), joint),
-      ).then(wake),
+      limit(() => {
+        const { saved = [], removed = [] } = toMoveChange(
+          inventory.listInCluster(move.clusterId),
+          move,
+          clock.now(),
+        );
+        const rescued = inventory.listVanished(move.clusterId).filter((record) => isRescuedBy(move, record));
+        return inventory.apply({ saved, removed: [...removed, ...rescued] }, joint);
+      }).then(wake),
     /** The record outlasts its volume until the next scan, which `refresh` starts. */
     findStaleCopy: (nodeId: string, source: string): StaleCopy | undefined =>
       findStaleCopy(inventory.listOnNode(nodeId), { nodeId, source }),
-    forgetCopy: (clusterId: string, hostId: string, source: string): Promise<void> =>
+    /** Gives up the volumes that Skep itself has deleted. follow-services.ts drops a home that its replica has left. */
+    forgetVolumes: (hostId: string, names: readonly string[]): Promise<void> =>
       update(() => ({
         removed: inventory
-          .listInCluster(clusterId)
-          .filter((record) => record.role !== 'HOME' && record.hostId === hostId && record.source === source),
+          .listAll()
+          .filter(
+            (record) => record.hostId === hostId && record.move === null && names.includes(record.source),
+          ),
       })),
     /**
      * Gives up the data that these services have on a node, so that the places where they run next become their homes.

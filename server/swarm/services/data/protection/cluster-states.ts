@@ -23,7 +23,20 @@ export type ClusterState = {
 };
 
 /** A cluster before and after one request. */
-export type Transition = { before: ClusterState; after: ClusterState; changedNodeIds: readonly string[] };
+export type Transition = {
+  before: ClusterState;
+  after: ClusterState;
+  changedNodeIds: readonly string[];
+  /** Absent if no service waits that needs resources (free-room.ts). */
+  room?: { before: Room; after: Room };
+};
+
+/** The ids of the nodes with enough free resources, by the id of a waiting service. */
+export type Room = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** Whether the request releases the reservations or host ports that a waiting service needs on this node. */
+export const gainsRoom = ({ room }: Transition, serviceId: string, nodeId: string): boolean =>
+  room?.after.get(serviceId)?.has(nodeId) === true && !room.before.get(serviceId)?.has(nodeId);
 
 /** Returns `state` itself if there are no requests. */
 export const applyRequests = (
@@ -76,8 +89,11 @@ export const getServiceIn = (
   return { ...toCachedImpactService(service, tasks), slotCount, mounts: listCachedMounts(service, tasks) };
 };
 
-/** Whether the request changes the service, or a node in a way that can matter to it. It is a cheap first filter. */
-export const mayAffect = ({ before, after, changedNodeIds }: Transition, service: CachedService): boolean => {
+/** Whether the request changes the service, or a node or its room in a way that can matter. It is a cheap first filter. */
+export const mayAffect = (transition: Transition, service: CachedService): boolean => {
+  const { before, after, changedNodeIds, room } = transition;
+  if ([...(room?.after.get(service.id) ?? [])].some((id) => gainsRoom(transition, service.id, id)))
+    return true;
   if (before.services.get(service.id) !== after.services.get(service.id)) return true;
   const constraints = after.services.get(service.id)?.spec?.constraints ?? service.constraints;
   const matchers = constraints.map(createConstraintMatcher);

@@ -13,7 +13,6 @@ import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import {
   buildClusterModel,
   createEligibilityTest,
-  getDemands,
   isSchedulable,
 } from '../../../nodes/impact/cluster-model.ts';
 import { createObstacleFinder } from '../../../nodes/impact/obstacles.ts';
@@ -35,7 +34,8 @@ import { suggestConstraint } from '../pins/unpinned.ts';
 import { locateCachedData } from '../service-data.ts';
 import type { LocalDataDeps } from '../warnings/local-data-warnings.ts';
 import type { ClusterState, Transition } from './cluster-states.ts';
-import { getServiceIn, mayAffect } from './cluster-states.ts';
+import { gainsRoom, getServiceIn, mayAffect } from './cluster-states.ts';
+import { hasRoom } from './free-room.ts';
 
 export type ExposureDeps = LocalDataDeps & { hosts: Hosts; services: Pick<ReadServices, 'one'> };
 
@@ -101,12 +101,15 @@ const findExposure = (
 };
 
 /** Returns the exposure with only the nodes that the request adds to the risk. */
-const findAddedExposure = ({ before, after }: Transition, subject: ServiceWithPlaces): Exposure => {
+const findAddedExposure = (transition: Transition, subject: ServiceWithPlaces): Exposure => {
+  const { before, after } = transition;
   const [old, exposure] = [findExposure(before, subject), findExposure(after, subject)];
   if (old.nodes.length === 0 || (exposure.isCertain && !old.isCertain)) return exposure;
   // The runs of such a service already start on any of several nodes.
   if (subject.isScheduled && !exposure.isCertain) return noExposure;
-  return { ...exposure, nodes: exposure.nodes.filter(({ id }) => !old.nodes.some((node) => node.id === id)) };
+  const isAdded = ({ id }: NodeObservation): boolean =>
+    !old.nodes.some((node) => node.id === id) || gainsRoom(transition, subject.service.id, id);
+  return { ...exposure, nodes: exposure.nodes.filter(isAdded) };
 };
 
 /** Returns null for a service that has left its data already, because nothing may block its way back. */
@@ -134,6 +137,7 @@ const selectFittingNodes = async (
   cluster: Cluster,
   spec: ImpactService,
   { nodes, data }: Exposure,
+  { room }: Transition,
 ): Promise<NodeObservation[]> => {
   const places = data.flatMap(({ nodeId, slot }) => {
     const node = cluster.nodes.get(nodeId);
@@ -146,13 +150,10 @@ const selectFittingNodes = async (
   const resources = await workload.readResources({ nodes: queried, tasks: cached.tasks }, [spec]);
   const model = await buildClusterModel(cached);
   const findObstacle = createObstacleFinder(spec, places, resources);
-  const hasRoom = ({ id }: NodeObservation): boolean =>
-    getDemands(spec).every(
-      ([resource, amount]) => (model.getFreeAmounts(resource)[model.positions.get(id) ?? -1] ?? 0) >= amount,
-    );
+  const fits = ({ id }: NodeObservation): boolean =>
+    room?.after.get(spec.id)?.has(id) || hasRoom(model, spec, id);
   return nodes.filter(
-    (node) =>
-      !isUp(node) || (hasRoom(node) && findObstacle?.(node, resources.get(node.id))?.kind !== 'MISSING'),
+    (node) => !isUp(node) || (fits(node) && findObstacle?.(node, resources.get(node.id))?.kind !== 'MISSING'),
   );
 };
 
@@ -184,7 +185,7 @@ const findExposedService = async (
     return transitions.flatMap((transition) => {
       const exposure = subject ? findAddedExposure(transition, subject) : noExposure;
       const spec = subject && getServiceIn(transition.after, service, subject.tasks);
-      return subject && spec && exposure.nodes.length > 0 ? [{ subject, spec, exposure }] : [];
+      return subject && spec && exposure.nodes.length > 0 ? [{ subject, spec, exposure, transition }] : [];
     });
   };
   const unused = findAll().flatMap(({ exposure }) => exposure.data.filter(({ tasks }) => tasks.length === 0));
@@ -194,8 +195,8 @@ const findExposedService = async (
     [...new Set(unused.flatMap(({ nodeId }) => cluster.nodes.get(nodeId) ?? []))],
     unused,
   );
-  for (const { subject, spec, exposure } of findAll()) {
-    const nodes = await selectFittingNodes(deps, cluster, spec, exposure);
+  for (const { subject, spec, exposure, transition } of findAll()) {
+    const nodes = await selectFittingNodes(deps, cluster, spec, exposure, transition);
     if (nodes.length === 0) continue;
     const isCertain = exposure.isCertain && nodes.some(isSchedulable);
     const advice = adviseOnExposure(deps, cluster, subject, exposure);

@@ -12,9 +12,11 @@ import type { ClusterState } from './cluster-states.ts';
 import { applyRequests, toTransition } from './cluster-states.ts';
 import type { ExposureDeps } from './exposed-data.ts';
 import { warnAboutExposedData } from './exposed-data.ts';
+import { withRoom } from './free-room.ts';
 import { listLineage, listServicesToStop, registerRequest } from './open-requests.ts';
 import type { StoppedServiceDeps } from './stopped-services.ts';
 import { warnAboutStoppedServices } from './stopped-services.ts';
+import { warnAboutVanishedData } from './vanished-data.ts';
 
 type Deps = ExposureDeps &
   StoppedServiceDeps & { clusters: Clusters; operations: () => Pick<Operations, 'listOpen'> };
@@ -41,14 +43,21 @@ export const createResultingStateRule = (deps: Deps): Rule => ({
     const others = registerRequest(open, cluster, operation, requested);
     if (listLineage(open, operation).some(({ traits }) => traits?.checksDataItself)) return {};
     const isFull = cluster.protection === 'FULL';
-    if (!isFull && !deps.state.services(cluster.id).some(({ mounts }) => mounts.length > 0)) return {};
+    const hasMounts = deps.state.services(cluster.id).some(({ mounts }) => mounts.length > 0);
+    if (!isFull && !hasMounts && !requested.services) return {};
 
     // Another operation may still fail, so the request has to be safe with and without it.
     const observed = toObservedState(deps, cluster);
     const expected = applyRequests(deps.hosts, observed, others);
-    const transitions = [...new Set([observed, expected])].map((state) =>
-      toTransition(deps.hosts, state, requested),
+    const transitions = await withRoom(
+      deps,
+      cluster,
+      [...new Set([observed, expected])].map((state) => toTransition(deps.hosts, state, requested)),
     );
+    const vanished = await warnAboutVanishedData(deps, cluster, {
+      transitions,
+      newServices: requested.newServices,
+    });
 
     const settledIds = requested.settledServiceIds ?? [];
     const predicted = [
@@ -61,7 +70,7 @@ export const createResultingStateRule = (deps: Deps): Rule => ({
       transitions,
       new Set([...settledIds, ...listServiceIds(predicted)]),
     );
-    if (!isFull || !requested.nodes) return { warnings: exposed };
+    if (!isFull || !requested.nodes) return { warnings: [...vanished, ...exposed] };
 
     const predictedStops = (effect.analysis?.services ?? []).filter(({ staysDown }) => staysDown);
     const skippedIds = new Set([
@@ -70,7 +79,11 @@ export const createResultingStateRule = (deps: Deps): Rule => ({
       ...predictedStops.map(({ serviceId }) => serviceId),
     ]);
     return {
-      warnings: [...exposed, ...(await warnAboutStoppedServices(deps, cluster, transitions, skippedIds))],
+      warnings: [
+        ...vanished,
+        ...exposed,
+        ...(await warnAboutStoppedServices(deps, cluster, transitions, skippedIds)),
+      ],
     };
   },
 });

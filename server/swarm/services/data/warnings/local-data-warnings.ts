@@ -35,6 +35,7 @@ import { advisePin } from '../pins/advice.ts';
 import { warnAboutBlockedUpdate } from '../pins/blocked-update-warning.ts';
 import { listOccupiedNodeIds } from '../pins/data-places.ts';
 import { locateServiceData } from '../service-data.ts';
+import { warnAboutRename } from './rename-warnings.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';
 import { warnAboutSplitVolumes } from './split-volume-warnings.ts';
 import { warnAboutStaleCopies } from './stale-warnings.ts';
@@ -234,6 +235,7 @@ export const warnAboutServiceData = async (
     ...changes.flatMap(warnAboutBlockedUpdate),
     ...unmounts.flat(),
     ...stale,
+    ...changes.flatMap((change) => warnAboutRename(deps, cluster, change)),
     ...starts.filter(isDistinct),
     ...scaleUps.flat(),
     ...splitVolumes,

@@ -29,7 +29,7 @@ it.each([
     },
     agentConnections: { get: () => scans[index]?.connection },
     commands: { read: () => Promise.reject(new Failure('HOST_OFFLINE', 'no response')) },
-    inventory: { listOnNode: () => [] },
+    inventory: { listOnNode: () => [], listVanished: () => [] },
     clock: { monotonicMs: () => index * 35_000 },
   } as never);
   for (const { connection, state } of scans) {
