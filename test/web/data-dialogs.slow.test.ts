@@ -370,10 +370,13 @@ describe.skipIf(browserSkipReason)('a database that has left its data, and is th
 
   it('lists refusals, token rotations and what the keys of an actor did in Activity', async () => {
     const { page, system } = lab;
-    const { payload } = await perform('createApiKey', { name: 'creator', role: 'ADMIN' });
+    const { payload } = await createPerform(system.server.url, system.server.adminKey)('createApiKey', {
+      name: 'creator',
+      role: 'OWNER',
+    });
     const created = await createPerform(system.server.url, payload.key)('createApiKey', {
       name: 'robot',
-      role: 'ADMIN',
+      role: 'OWNER',
     });
     const asRobot = createPerform(system.server.url, created.payload.key);
     const [{ id: cluster }] = (await system.graphql('{ clusters { id } }')).clusters;
