@@ -12,6 +12,8 @@ type Result = ResultOf<'ReadLocalResources'>;
 type Mount = { root: string; path: string; type: string };
 
 const maxSymlinks = 40;
+/** The install command and the manual mount the host's /proc/1/mountinfo here in an agent's container. */
+const containerMountTable = '/host/proc/1/mountinfo';
 
 /** Parses a mountinfo file of proc(5), in which later mounts cover earlier ones. */
 function readMounts(file: string): Mount[] {
@@ -76,6 +78,16 @@ async function inspectPath(
   return isSpecial ? 'SPECIAL' : 'LOCAL';
 }
 
+/**
+ * Returns null unless the mount table shows the storage of the path. The table does not show whether the path exists, is
+ * a socket, or leads elsewhere through a symbolic link.
+ */
+function findStorage(mounts: readonly Mount[], path: string): 'LOCAL' | 'SHARED' | null {
+  const type = findMount(mounts, join('/', path))?.type;
+  if (!type || ['autofs', 'devtmpfs'].includes(type) || /\.sock(?:et)?$/.test(path)) return null;
+  return isNetworkFileSystem(type) ? 'SHARED' : 'LOCAL';
+}
+
 /** Returns an image's name as the engine lists it. */
 export function toFamiliarName(image: string): string {
   const name = image.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\/(?=[^/]+$)/, '');
@@ -110,13 +122,17 @@ export async function readLocalResources(
   body: CommandBodyOf<'ReadLocalResources'>,
   hostRoot: string,
 ): Promise<Result> {
-  const mounts = readMounts(hostRoot === '/' ? '/proc/self/mountinfo' : join(hostRoot, 'proc/1/mountinfo'));
   const isVisible = seesHostFiles(hostRoot);
-  const inspect = async (path: string) => (isVisible ? inspectPath(hostRoot, mounts, path) : null);
+  const ownTable = isVisible ? '/proc/self/mountinfo' : containerMountTable;
+  const mounts = readMounts(hostRoot === '/' ? ownTable : join(hostRoot, 'proc/1/mountinfo'));
+  const inspect = async (path: string) =>
+    isVisible ? inspectPath(hostRoot, mounts, path) : findStorage(mounts, path);
   const paths: Result['paths'] = [];
+  const unseenLocalPaths: string[] = [];
   for (const path of body.paths) {
     const state = await inspect(path);
-    if (state) paths.push({ path, state });
+    if (state === 'LOCAL' && !isVisible) unseenLocalPaths.push(path);
+    else if (state) paths.push({ path, state });
   }
   const names = new Set(body.volumes);
   const volumes: Result['volumes'] = [];
@@ -138,6 +154,7 @@ export async function readLocalResources(
   return {
     volumes,
     paths,
+    unseenLocalPaths,
     images: await findImages(engine, body.images),
     networks: await findNetworks(engine, body.networks ?? []),
   };

@@ -10,6 +10,7 @@ COPY dist/agent.cjs /usr/local/lib/skep/agent.cjs
 COPY dist/licenses/agent.cjs.md /usr/local/lib/skep/THIRD-PARTY-NOTICES.md
 COPY dist/sbom/skep-agent.cdx.json /usr/local/lib/skep/sbom.cdx.json
 # Root, without any capability that it would need: the engine's socket is root's, and who may use it is root anyway.
+# With --volume /proc/1/mountinfo:/host/proc/1/mountinfo:ro, it can tell which bind mounts are on a local disk.
 VOLUME /var/lib/skep-agent
 ENTRYPOINT ["node", "/usr/local/lib/skep/agent.cjs"]
 

@@ -459,6 +459,8 @@ run_in_container() {
   for folder in /usr /bin /lib /lib64 /lib/modules /sys/fs/cgroup; do
     [ ! -e "$folder" ] || set -- "$@" --volume "$folder:$folder:ro"
   done
+  # The mount table shows whether a bind mount is on a local disk, and gives no access to the host's files.
+  [ ! -r /proc/1/mountinfo ] || set -- "$@" --volume /proc/1/mountinfo:/host/proc/1/mountinfo:ro
   ca=$(get_setting SKEP_AGENT_CA_FILE)
   case $ca in
     "$state"/*) ;;

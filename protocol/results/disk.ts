@@ -114,6 +114,8 @@ export const readLocalResourcesResult = z.object({
   ),
   /** SHARED: on a network file system. SPECIAL: a socket, device or pipe. */
   paths: z.array(z.object({ path: z.string(), state: z.enum(['MISSING', 'LOCAL', 'SHARED', 'SPECIAL']) })),
+  /** The paths on a local disk by the host's mount table, which may not exist. Agents up to 0.6.0 omit this. */
+  unseenLocalPaths: z.nullish(z.array(z.string())),
   /** `isFromRegistry`: it was pulled or pushed. Null if the engine does not report it. */
   images: z.array(z.object({ name: z.string(), isFromRegistry: z.nullable(z.boolean()) })),
   /** The requested ids that the engine lists. Agents up to 0.2.0 omit this. */

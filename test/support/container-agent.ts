@@ -41,6 +41,7 @@ export const startContainerAgent: typeof startAgent = async ({ host, server, enr
       Binds: [
         '/run/skep:/run/skep',
         '/var/lib/docker/node:/node:ro',
+        '/proc/1/mountinfo:/host/proc/1/mountinfo:ro',
         ...['/usr', '/bin', '/lib', '/lib64'].map((folder) => `${folder}:${folder}:ro`),
       ],
     },

@@ -145,8 +145,8 @@ describe.skipIf(engines.kind !== 'real')(
       await expectAllRows();
     });
 
-    // The agents of the reference swarm run in containers, so they cannot confirm that a folder is local.
-    it('leaves a folder to the user at once, and then repairs that pin too', async () => {
+    // The agents of the reference swarm run in containers, and know from the mount table that a folder is local.
+    it('pins a folder, and repairs that pin too', async () => {
       const files = {
         image: `${registry}/busybox:1`,
         command: gracefulCommand,
@@ -154,14 +154,8 @@ describe.skipIf(engines.kind !== 'real')(
         deploy: { endpoint_mode: 'dnsrr' },
       };
       const file = writeStackFile('folder', JSON.stringify({ version: '3.8', services: { files } }));
-      expect(await run(`skep stack deploy -c ${file} folder`)).toContain('UNPINNED_DATA');
-      const { cause, nextStep } = await until(
-        async () => (await listProblems('folder_files'))[0],
-        'it is listed',
-        15_000,
-      );
-      expect(cause).toContain('An agent in a container');
-      await run(`${nextStep.command} && docker stack deploy -c ${file} folder`);
+      expect(await run(`skep stack deploy -c ${file} folder`)).toContain('PIN_ADDED');
+      await run(`docker stack deploy -c ${file} folder`);
       await waitUntilPinned('folder_files');
       await run('skep stack rm folder --yes');
     });

@@ -41,6 +41,8 @@ export type HostResources = {
   volumes: ReadonlyMap<string, { isShared: boolean }>;
   /** A path that the agent cannot see is missing here. */
   paths: ReadonlyMap<string, ResultOf<'ReadLocalResources'>['paths'][number]['state']>;
+  /** These paths are LOCAL only by the host's mount table, so they may not exist. */
+  unseenPaths?: ReadonlySet<string>;
   images: ReadonlyMap<string, { isFromRegistry: boolean | null }>;
 };
 

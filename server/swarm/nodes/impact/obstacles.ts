@@ -50,7 +50,9 @@ const createMountCheck = (
     const subject = mount.kind === 'BIND' ? `the bind source ${source}` : `the volume ${source}`;
     // The engine creates a missing volume with the mount's options, so its folder decides.
     const device = resources?.volumes.has(source) ? null : mount.device;
-    const path = resources?.paths.get(device ?? source);
+    const path = resources?.unseenPaths?.has(device ?? source)
+      ? undefined
+      : resources?.paths.get(device ?? source);
     // A volume that is declared as network storage may be an older local one of the same name, on either node.
     const isUnknown = mount.kind === 'BIND' || device !== null ? !path : !atSource;
     if (!resources || isUnknown || source.includes('{{')) return { kind: 'UNKNOWN', subject };

@@ -65,7 +65,11 @@ export const readHostResources = async (
     if (found)
       resources.set(node.id, {
         volumes: new Map(found.volumes.map((volume) => [volume.name, volume])),
-        paths: new Map(found.paths.map(({ path, state }) => [path, state])),
+        paths: new Map([
+          ...found.paths.map(({ path, state }) => [path, state] as const),
+          ...(found.unseenLocalPaths ?? []).map((path) => [path, 'LOCAL'] as const),
+        ]),
+        unseenPaths: new Set(found.unseenLocalPaths),
         images: new Map(found.images.map((image) => [image.name, image])),
       });
   });
