@@ -90,7 +90,8 @@ export const warningCodes = {
   MANAGER_OUTAGE: 'The cluster has no quorum while a manager restarts.',
   MANY_MANAGERS: 'More than seven managers make writes slower.',
   MANY_TASKS: 'The service would have unusually many tasks on each node.',
-  MAY_RESTART: 'The pin may restart the service, because its registry credentials were renewed.',
+  MAY_RESTART:
+    'The pin may restart a task, because its registry credentials may have changed, or because of a fault of the engine.',
   MEMBER_DIFFERS: 'The host is a member with other settings, which a join does not change.',
   MEMBER_RENAMED: 'The replacement is an active member, and takes the name and labels of the old host.',
   MISSING_VARIABLES: 'The stack files use variables that are not set.',
@@ -139,6 +140,7 @@ export const warningCodes = {
   PIN_REMOVED:
     'An automatic pin has ended, because its service no longer needs local data or is tied to another node.',
   PLACEMENT_CHANGED: 'The rebuild changes the placement of a service.',
+  PORTS_NEED_RESTART: 'After the pin, Docker ignores a change of ports until the task is replaced.',
   PORT_BLOCKED: 'A swarm port is closed between two hosts.',
   PORT_TAKEN: 'Another program uses a swarm port of the host.',
   PREFERENCE_IGNORED: 'The scheduler ignores this placement preference.',

@@ -51,6 +51,11 @@ export const engineFaults = {
     affected: [['29.1.0', '29.5.0']],
     source: 'https://github.com/moby/moby/pull/52441',
   },
+  JOB_RESERVATIONS: {
+    message: 'a change of a node can stop its tasks, because the reservations of finished jobs still count',
+    affected: [['0', '29.6.0']],
+    source: 'https://github.com/moby/moby/issues/52652',
+  },
   INGRESS_RULES: {
     message: 'published ports can stop working after a restart of the engine',
     affected: [['28.0.0', '28.0.1']],

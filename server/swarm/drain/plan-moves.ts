@@ -19,7 +19,7 @@ import { copyDataStep, suggestMaintenance, suggestMovingVolumes } from '../nodes
 import type { ImpactState } from '../nodes/impact/state.ts';
 import { describeMissedData, suggestKeepingData } from '../nodes/impact/warnings.ts';
 import { toNodeReference } from '../nodes/node-reference.ts';
-import { listTasksWithOlderCredentials } from '../services/moved-tasks.ts';
+import { listTasksWithOlderSavedCredentials } from '../services/moved-tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { assertAgentsCanWrite, authorizeTemporary } from '../services/temporary/authorize-temporary.ts';
 import { findUnfinishedUpdate } from '../services/update-status.ts';
@@ -308,7 +308,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     if (!isStaying && !hasLiveTask) return;
     const unfinished = findUnfinishedUpdate(read);
     if (unfinished) throw unfinished;
-    const others = listTasksWithOlderCredentials(read, deps.registries.list(request.clusterId)).filter(
+    const others = listTasksWithOlderSavedCredentials(read, deps.registries.list(request.clusterId)).filter(
       ({ nodeId }) => !nodeIds.has(nodeId ?? ''),
     );
     if (others.length > 0 && !moves.moved.includes(serviceId)) {

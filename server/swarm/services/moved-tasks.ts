@@ -1,5 +1,5 @@
-// A task keeps the placement with which it was created, such as the temporary constraint of a graceful drain. If that
-// differs from its service's, SwarmKit ignores new ports but replaces the task for new registry credentials. For any
+// A task keeps the placement with which it was created, as before a pin or during a graceful drain. If that differs
+// from its service's, SwarmKit ignores new ports but replaces the task for new registry credentials. For any
 // other task it does the opposite (swarmkit manager/orchestrator/task.go, IsTaskDirty).
 import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
@@ -17,6 +17,7 @@ import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import { toServiceWithData } from './data/warnings/local-data-warnings.ts';
 import type { ServiceRead } from './read.ts';
 import { splitEnv } from './split-env.ts';
+import type { Service } from './swarm-service.ts';
 
 /** SwarmKit distinguishes a missing Placement from an empty one. */
 const normalizePlacement = ({ Placement }: TaskSpec): unknown =>
@@ -60,19 +61,76 @@ export const listMovedTasks = (tasks: readonly Task[], spec: ServiceSpec): Task[
 export const hasMovedTaskWithData = (id: string, tasks: readonly Task[], spec: ServiceSpec): boolean =>
   listMovedTasks(tasks, spec).length > 0 && toServiceWithData(id, spec, spec) !== null;
 
-/**
- * Lists the tasks that any change of placement may replace, because the service may have newer credentials than they do.
- * The engine never returns credentials, so this compares times.
- */
-export const listTasksWithOlderCredentials = (
-  { service, stored, tasks }: Pick<ServiceRead, 'service' | 'tasks'> & { stored: { spec: ServiceSpec } },
+type ObservedService = { service: Service; tasks: readonly Task[] };
+type ServiceWithImage = ObservedService & { stored: { spec: ServiceSpec } };
+
+/** Every write resets the status of the update, and the end of an update also changes `updatedAt`. */
+const getWrittenAtMs = ({ updateStatus, updatedAt }: Service): number =>
+  (updateStatus?.startedAt ?? updatedAt).getTime();
+
+/** The cached state has no spec of the service, so this compares only what a pin or a drain changes. */
+const hasOtherConstraints = ({ spec }: Task, { constraints }: Service): boolean =>
+  !isDeepStrictEqual((spec as TaskSpec).Placement?.Constraints ?? [], constraints);
+
+/** Lists the tasks on nodes that were created before `atMs`, and that the service's last write has not replaced. */
+const listOlderTasks = ({ service, tasks }: ObservedService, atMs = Number.POSITIVE_INFINITY): Task[] =>
+  tasks.filter(
+    (task) =>
+      isLive(task) &&
+      task.nodeId !== null &&
+      Date.parse(task.createdAt) < Math.min(atMs, getWrittenAtMs(service)),
+  );
+
+/** Lists the tasks that any change of placement may replace, because Skep has saved newer credentials than theirs. */
+export const listTasksWithOlderSavedCredentials = (
+  read: ServiceWithImage,
   saved: readonly SavedCredentials[],
 ): Task[] => {
-  const pulled = getServiceImage(stored.spec);
+  const pulled = getServiceImage(read.stored.spec);
   const credentials = saved.find(({ registry }) => registry === getImageRegistry(pulled.image));
-  if (!credentials || !usesSavedCredentials(pulled)) return [];
-  const renewedAtMs = Math.min(credentials.savedAt.getTime(), service.updatedAt.getTime());
-  return tasks.filter((task) => isLive(task) && Date.parse(task.createdAt) < renewedAtMs);
+  return credentials && usesSavedCredentials(pulled)
+    ? listOlderTasks(read, credentials.savedAt.getTime())
+    : [];
+};
+
+/** These need no login, or have one that lasts. Others, such as ECR, GitHub and GitLab, give each pipeline a new token. */
+const registriesWithStableLogin = new Set([
+  'docker.io',
+  'docker.elastic.co',
+  'lscr.io',
+  'mcr.microsoft.com',
+  'public.ecr.aws',
+  'quay.io',
+  'registry.k8s.io',
+]);
+
+/**
+ * Lists the tasks that any change of placement may replace, because the service may have newer credentials than they do,
+ * whichever tool has sent them. The engine never returns credentials, so this compares times.
+ */
+export const listTasksWithOlderCredentials = (
+  read: ServiceWithImage,
+  saved: readonly SavedCredentials[],
+): Task[] => {
+  const { service, stored } = read;
+  const hasStableLogin = registriesWithStableLogin.has(getImageRegistry(getServiceImage(stored.spec).image));
+  const older =
+    service.canRollBack && !hasStableLogin
+      ? listOlderTasks(read)
+      : listTasksWithOlderSavedCredentials(read, saved);
+  // Swarm would already have replaced a moved task whose credentials differ.
+  return older.filter((task) => !hasOtherConstraints(task, service));
+};
+
+const formatPorts = ({ ports }: Pick<Service, 'ports'>): string[] =>
+  ports.map(({ published, target, protocol, mode }) => [published, target, protocol, mode].join()).sort();
+
+/** Lists the moved tasks that still have the ports from before the last write, which has started no update. */
+export const listTasksWithOldPorts = (read: ObservedService): Task[] => {
+  const { service } = read;
+  if (!service.previous || service.updateStatus?.state) return [];
+  if (isDeepStrictEqual(formatPorts(service), formatPorts(service.previous))) return [];
+  return listOlderTasks(read).filter((task) => hasOtherConstraints(task, service));
 };
 
 /** Whether a task would keep other ports than those of `next`, unless the update is forced. */

@@ -154,6 +154,9 @@ export const createReadServices = ({
         null
       );
     },
+    /** Uses the in-memory state. */
+    isNodeDown: (clusterId: string, nodeId: string | null): boolean =>
+      deps.clusters.find(clusterId)?.nodes.get(nodeId ?? '')?.status.state === 'DOWN',
     /** Says what the service waits for because its pin is held, from the in-memory state. */
     findHoldWait: (clusterId: string, service: Service): HoldWait | null =>
       findHoldWait(deps.clusters.find(clusterId)?.nodes ?? new Map(), service),

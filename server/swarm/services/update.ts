@@ -200,7 +200,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       if (edit) assertEditKeepsPin(service.name, read.stored.spec, edit.from, edit.spec);
       const spec = computeResultingSpec(deps, clusterId, read, edit, buildChange(plan, requested));
       assertFitsPin(deps.pins, clusterId, spec, read.stored.spec);
-      const desired = withPinOptions(requested, spec);
+      const desired = withPinOptions(requested, spec, read.stored.spec);
       const changesEnv = envGiven || edit?.setsEnv || edit?.removeEnv != null;
       const restarts = changesEnv || forceUpdate || needsForcedUpdate(read, spec);
       const renewsCredentials =

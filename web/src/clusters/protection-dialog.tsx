@@ -29,7 +29,7 @@ export const ProtectionDialog = ({ cluster: { id, name, protection }, onClose }:
       ...(level === 'FULL'
         ? {
             title: protection === 'DATA' ? 'Turn on full protection' : 'Turn on protection',
-            meaning: `${fullProtectionText} No task restarts.`,
+            meaning: `${fullProtectionText} Skep skips a service that a pin is likely to restart.`,
           }
         : {
             title: 'Turn off protection',

@@ -31,7 +31,8 @@ export const PinAllDialog = ({
   const details = {
     title: 'Pin',
     subject: names.length > 0 ? formatNamesOrCount(names, 'service') : 'all services',
-    meaning: 'Keeps each service on the host with its data, also after a failure. No task restarts.',
+    meaning:
+      'Keeps each service on the host with its data, also after a failure. Skep skips a service that a pin is likely to restart.',
   };
   const actions = names.map((service) =>
     createAction(request, PinServiceDocument, { cluster, service }, details),

@@ -14,7 +14,7 @@ import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { addAffinity } from '../../../swarm/drain/graceful.ts';
-import { listTasksWithOlderCredentials } from '../../../swarm/services/moved-tasks.ts';
+import { listTasksWithOlderSavedCredentials } from '../../../swarm/services/moved-tasks.ts';
 import {
   assertAgentsCanWrite,
   authorizeTemporary,
@@ -84,7 +84,7 @@ const checkAffinity = async (
     const unfinished = findUnfinishedUpdate(read);
     if (unfinished) throw unfinished;
     // Swarm keeps a task that satisfies a new constraint, unless its credentials differ too.
-    if (listTasksWithOlderCredentials(read, deps.registries.list(clusterId)).length === 0) return [];
+    if (listTasksWithOlderSavedCredentials(read, deps.registries.list(clusterId)).length === 0) return [];
     const message = `Docker may restart ${service.name} on its node when Skep pins it, because it started before its registry credentials were renewed`;
     return [{ code: 'CREDENTIALS_RESTART_TASKS', message, target: service.id }];
   };

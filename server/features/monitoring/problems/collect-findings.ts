@@ -62,6 +62,7 @@ import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectNodeProblems } from './detect-nodes.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
+import { detectOverbookedNodes } from './detect-overbooked-nodes.ts';
 import { detectOverlaps } from './detect-overlaps.ts';
 import { detectPinHoldProblems, explainStopByHold } from './detect-pin-holds.ts';
 import { detectPinProblems, linkToPinProblems } from './detect-pins.ts';
@@ -80,6 +81,7 @@ import { detectSuspendedEnrolments } from './detect-suspended-enrolments.ts';
 import { detectSyncDrift } from './detect-sync-drift.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import { detectTwoWriters } from './detect-two-writers.ts';
+import { detectUnappliedPorts } from './detect-unapplied-ports.ts';
 import { detectUnpinnedData } from './detect-unpinned-data.ts';
 import { detectUnprotectedData } from './detect-unprotected-data.ts';
 import type { DetectedProblem, Problem } from './problem.ts';
@@ -259,6 +261,8 @@ export const createFindingCollector = (
         ...risks.detect(cluster),
         ...detectNodeCertificates(cluster, now),
         ...detectEngineFaults(cluster, state),
+        ...detectOverbookedNodes(cluster, state),
+        ...detectUnappliedPorts(cluster, state),
       );
       const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
       const serviceFindings = await detectServiceProblems(

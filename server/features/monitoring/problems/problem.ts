@@ -30,6 +30,8 @@ export const problemKinds = {
     'The container of a task still runs, although the task has ended for Docker or its host has left the swarm.',
   UPDATE_PAUSED: 'An update or rollback of a service stopped after a failure.',
   UPDATE_STUCK: 'An update of a service makes no progress.',
+  PORTS_NOT_APPLIED:
+    'Docker has not applied a change of ports to a task that started before a pin or a drain.',
   ANONYMOUS_DATA:
     'A task has data in an anonymous volume, which its replacement will not get. It is an error if a new image has added that volume beside the data of the service.',
   DATA_LEFT_BEHIND:
@@ -97,6 +99,8 @@ export const problemKinds = {
   AGENT_SILENT: 'The agent of a host is not connected.',
   NO_FAILOVER: 'The agent of a host lacks the address of a server that can take over.',
   AGENT_OUTDATED: 'Agents are older than the server.',
+  NODE_OVERBOOKED:
+    'Finished jobs still reserve so much of a node that any change of it can stop tasks, on engines before 29.6.0.',
   ENGINE_FAULTS: 'Nodes have a version of Docker Engine with serious known faults.',
   ENGINES_INCOMPATIBLE: 'Nodes have versions of Docker Engine that cannot share an encrypted network in use.',
   HOST_QUARANTINED: 'Another machine may have the key of a host’s agent.',

@@ -58,7 +58,7 @@ export const addAutomaticPin = async (
     await writePinLabels(deps, run, clusterId, name);
     const current = await readService();
     assertUndisturbed(current, plan);
-    await applyPinToSpec(deps, run, clusterId, current, 1);
+    await applyPinToSpec(deps, run, target, clusterId, current, 1);
   } catch (error) {
     // A record without its constraint would be reported as a pin that someone has dropped.
     const after = isNew && error instanceof Failure ? await readService().catch(ignoreFailure) : null;

@@ -3,10 +3,13 @@
 import { hasPin } from '../../../../shared/service-pins.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
+import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { applyPinToSpec, readTarget, recordPinChange } from '../../../swarm/services/data/pins/apply-pin.ts';
 import { writePinLabels } from '../../../swarm/services/data/pins/labels.ts';
+import { listOverbookedPinNodes } from '../../../swarm/services/data/pins/overbooked-nodes.ts';
 import type { PinPlan } from '../../../swarm/services/data/pins/resolve.ts';
-import type { AutomaticPinDeps } from './validate.ts';
+import { overwritePreviousPin } from '../../../swarm/services/data/pins/write-spec.ts';
+import { type AutomaticPinDeps, mustOverwritePreviousPin } from './validate.ts';
 import { warnAboutRemovedPin } from './warnings.ts';
 
 export const removeAutomaticPin = async (
@@ -21,12 +24,16 @@ export const removeAutomaticPin = async (
   const hasConstraint = read !== null && hasPin(read.stored.spec);
   // Without its label, a stack file that has the constraint would deploy a service that finds no node.
   const mayBeInFile = pin?.outsideSpec !== undefined && (read === null || hasConstraint);
-  // The update that has moved the tie may still be rolled back by Docker, to the spec with the constraint.
-  const mayReturn = plan.hasTieEnded && !hasConstraint && hasPin(read?.stored.previous ?? {});
+  const overwritesPrevious = read !== null && mustOverwritePreviousPin(deps, read, plan);
+  // Docker may still roll the service back to the spec with the constraint.
+  const mayReturn = !hasConstraint && !overwritesPrevious && hasPin(read?.stored.previous ?? {});
   // With the labels first, Swarm would stop the tasks.
-  if (read && hasConstraint) await applyPinToSpec(deps, run, clusterId, read, 0);
+  if (read && hasConstraint) await applyPinToSpec(deps, run, target, clusterId, read, 0);
+  if (overwritesPrevious) await overwritePreviousPin(deps, run, clusterId, read, 0);
   await deps.pins.save({ clusterId, serviceName: name, hostIds: [] });
   recordPinChange(run, target, plan, []);
-  if (!mayBeInFile && !mayReturn) await writePinLabels(deps, run, clusterId, name);
+  const mayStopTasks =
+    listOverbookedPinNodes(deps, requireCluster(deps.clusters, clusterId), name, []).length > 0;
+  if (!mayBeInFile && !mayReturn && !mayStopTasks) await writePinLabels(deps, run, clusterId, name);
   if (read) run.warn(warnAboutRemovedPin(read.service, plan.hasTieEnded));
 };

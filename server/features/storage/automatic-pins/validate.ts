@@ -1,10 +1,12 @@
 // Checks the change of an automatic pin against the engines. It must never restart a task or disturb an update.
 
+import { hasPin } from '../../../../shared/service-pins.ts';
 import { listTemporaryChanges } from '../../../../shared/temporary-changes.ts';
 import { protectionActor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Operations } from '../../../operations/operations.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { formatNextStep } from '../../../platform/next-step.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -13,9 +15,15 @@ import type { LeftoverDeps } from '../../../swarm/membership/leftover-tasks.ts';
 import type { DrainGuards } from '../../../swarm/nodes/drain-guards.ts';
 import { checkPinWrites } from '../../../swarm/services/data/pins/apply-pin.ts';
 import { warnAboutHoldLimits } from '../../../swarm/services/data/pins/hold-warnings.ts';
+import {
+  describeOverbooking,
+  listOverbookedPinNodes,
+  suggestFreeing,
+} from '../../../swarm/services/data/pins/overbooked-nodes.ts';
 import type { PinDeps } from '../../../swarm/services/data/pins/resolve.ts';
 import { findOpenUpdate, replacesPreviousRelease } from '../../../swarm/services/data/pins/rollback-loss.ts';
-import { warnOfRestart } from '../../../swarm/services/data/pins/validate-pin.ts';
+import { findRunRisk } from '../../../swarm/services/data/pins/rules.ts';
+import { warnOfRestart } from '../../../swarm/services/data/pins/side-effects.ts';
 import { getPinSpecChange, withPin } from '../../../swarm/services/data/pins/write-spec.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
 import type { PinChange, PinPlanDeps } from './plan.ts';
@@ -57,8 +65,32 @@ const assertUndisturbed = (
   const openUpdate = findOpenUpdate(read);
   if (openUpdate) throw openUpdate;
   const [restart] = warnOfRestart(deps, clusterId, read);
-  if (restart) throw new Failure('BUSY', restart.message);
+  if (restart) throw new Failure('BUSY', restart.title);
   if (!isRequested) assertKeepsRollback(deps, read);
+};
+
+/** Whether a write through Skep has ended the pin, which `docker service rollback` would still bring back. */
+export const mustOverwritePreviousPin = (
+  { automaticPins }: AutomaticPinDeps,
+  read: ServiceRead,
+  { hasTieEnded }: { hasTieEnded?: boolean },
+): boolean =>
+  !hasTieEnded &&
+  !hasPin(read.stored.spec) &&
+  hasPin(read.stored.previous ?? {}) &&
+  automaticPins.isRequested(read.service) &&
+  !findRunRisk(read);
+
+/** The label comes before the constraint, so a task that its write stops could start elsewhere without its data. */
+const assertLabelStopsNoTask = (
+  deps: AutomaticPinDeps,
+  cluster: Cluster,
+  name: string,
+  hostId: string,
+): void => {
+  const [node] = listOverbookedPinNodes(deps, cluster, name, [hostId]);
+  if (node)
+    throw new Failure('BUSY', `${describeOverbooking(node)}. ${formatNextStep(suggestFreeing(node))}`);
 };
 
 /** A pin would keep a service on a node that a user has decided to take it away from. */
@@ -102,6 +134,11 @@ export const validatePinChange = async (
     if (change.action !== 'removeAutomaticPin' || !change.hasTieEnded)
       assertUndisturbed(deps, clusterId, read, isRequested);
     if (change.action === 'addAutomaticPin') assertNodeStays(deps, cluster, read, change.nodeId);
+  }
+  if (change.action === 'addAutomaticPin') assertLabelStopsNoTask(deps, cluster, name, change.hostId);
+  else if (read && mustOverwritePreviousPin(deps, read, change)) {
+    const openUpdate = findOpenUpdate(read);
+    if (openUpdate) throw openUpdate;
   }
   const { warnings } = checkPinWrites(deps, protectionActor, { cluster, name, read }, hostIds);
   // A pin that another tool has dropped has had these warnings.

@@ -10,6 +10,7 @@ import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { disposableLabel } from '../../../swarm/nodes/impact/local-data.ts';
+import { adviseOnPorts } from '../../../swarm/services/data/pins/side-effects.ts';
 import type { UnpinnedService } from '../../../swarm/services/data/pins/unpinned.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 
@@ -21,7 +22,7 @@ const toSubject = ({ id, name }: Pick<Service, 'id' | 'name'>, detail: string, s
 
 type NamedService = Pick<Service, 'id' | 'name'>;
 
-export type AddedPin = NamedService & { hostName: string; tie: string | undefined };
+export type AddedPin = NamedService & Pick<Service, 'ports'> & { hostName: string; tie: string | undefined };
 
 const warnAboutLostFailover = (pins: readonly AddedPin[]): Warning[] => {
   const [first, second] = pins;
@@ -31,7 +32,13 @@ const warnAboutLostFailover = (pins: readonly AddedPin[]): Warning[] => {
     : `Skep pins ${first.name} to its data, so it waits while its host is down`;
   const subjects = listSubjects(pins, (pin) => toSubject(pin, `stays on ${pin.hostName}`));
   return [
-    withMessage({ code: 'PIN_ADDED', target: null, title, subjects, nextSteps: [nextStep(cacheAdvice)] }),
+    withMessage({
+      code: 'PIN_ADDED',
+      target: null,
+      title,
+      subjects,
+      nextSteps: [nextStep(cacheAdvice), ...adviseOnPorts(pins)],
+    }),
   ];
 };
 
@@ -42,7 +49,7 @@ const warnAboutPinnedTies = (pins: readonly AddedPin[]): Warning[] => {
   const subjects = listSubjects(pins, (pin) =>
     toSubject(pin, `is already tied to ${pin.hostName} by ${pin.tie}`),
   );
-  return [withMessage({ code: 'PIN_ADDED', target: null, title, subjects })];
+  return [withMessage({ code: 'PIN_ADDED', target: null, title, subjects, nextSteps: adviseOnPorts(pins) })];
 };
 
 export const warnAboutAddedPins = (pins: readonly AddedPin[]): Warning[] => [

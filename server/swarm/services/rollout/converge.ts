@@ -66,6 +66,7 @@ const createProgressReporter = (
   { clock }: Run,
   updateStep: UpdateStep,
   progress: (done: number, total: number) => void,
+  isNodeDown: (nodeId: string | null) => boolean,
 ): ((evidence: RolloutEvidence, updateState: string | null) => void) => {
   let unschedulableSince: Date | null = null;
   /** The highest number of tasks so far, and when it was reached. */
@@ -75,7 +76,11 @@ const createProgressReporter = (
     const { done, desired, isReached } = getRolloutStatus(read);
     progress(done, desired);
     if (done > peak.done) peak = { done, at: clock.now() };
-    unschedulableSince = hasUnschedulableTask(service, tasks) ? (unschedulableSince ?? clock.now()) : null;
+    // A task on a Down node is still listed as running, but its stop would not make room for the new one.
+    const reachable = tasks.filter(({ nodeId }) => !isNodeDown(nodeId));
+    unschedulableSince = hasUnschedulableTask(service, reachable)
+      ? (unschedulableSince ?? clock.now())
+      : null;
     const isRunOpen = done > 0 && !isJob(service) && getServiceKind(read).kind !== 'server';
     const runReason = isRunOpen ? `waits for the run of ${service.name} to end` : undefined;
     const waitReason = isReached
@@ -147,7 +152,9 @@ export const converge = async (
   const evaluate = createRolloutEvaluator(run, options, () =>
     services.describeFullSubnet(clusterId, serviceId),
   );
-  const reportProgress = createProgressReporter(run, updateStep, progress);
+  const reportProgress = createProgressReporter(run, updateStep, progress, (nodeId) =>
+    services.isNodeDown(clusterId, nodeId),
+  );
   const { canResume, resumeIfStopped } = createUpdateResumer(run, options);
   let last = null as Verdict | null;
   let skipReason = null as string | null;

@@ -1,19 +1,27 @@
 // The steps that pinService and unpinService share. Each reads first, so an operation can run again from the top.
+
+import { hasPin } from '../../../../../shared/service-pins.ts';
 import type { Actor } from '../../../../audit/actor.ts';
 import type { Run } from '../../../../operations/action.ts';
 import type { Target, Warning } from '../../../../operations/operation.ts';
 import { computeDeadline, waitUntilObserved } from '../../../../operations/wait.ts';
 import { Failure } from '../../../../platform/failure.ts';
+import type { Cluster } from '../../../clusters/cluster.ts';
+import { requireCluster } from '../../../clusters/find.ts';
+import { isRunning } from '../../../tasks/tasks.ts';
 import { requireService } from '../../deps.ts';
 import type { ServiceRead } from '../../read.ts';
 import { converge } from '../../rollout/converge.ts';
 import { listOccupiedNodeIds } from './data-places.ts';
-import { hasPinLabel, listNodeIdsOfHosts } from './labels.ts';
+import { hasPinLabel, listNodeIdsOfHosts, listNodesToRelabel } from './labels.ts';
 import type { PinDeps, PinPlan } from './resolve.ts';
-import { checkRollbackLoss, findUpdateToAwait } from './rollback-loss.ts';
+import { checkRollbackLoss, findOpenUpdate, findUpdateToAwait } from './rollback-loss.ts';
 import { findRunRisk } from './rules.ts';
+import { toRestartedWarning } from './side-effects.ts';
 import type { PinSubject } from './validate-pin.ts';
 import { authorizePinWrite, getPinSpecChange, overwritePreviousPin, writePinSpec } from './write-spec.ts';
+
+const restartDeadlineSeconds = 600;
 
 /** A removed service may have been created again while the operation waited. */
 export const readTarget = (
@@ -50,10 +58,7 @@ export const checkPinWrites = (
   hostIds: readonly string[],
   isDryRun = false,
 ): { isUnchanged: boolean; warnings: Warning[] } => {
-  const nodeIds = listNodeIdsOfHosts(deps.hosts, hostIds);
-  const changesLabels = [...cluster.nodes.values()].some(
-    (node) => hasPinLabel(node, name) !== nodeIds.includes(node.id),
-  );
+  const changesLabels = listNodesToRelabel(deps.hosts, cluster, name, hostIds).length > 0;
   const changesSpec = read !== null && getPinSpecChange(read.stored.spec, hostIds.length) !== null;
   if (changesLabels) deps.change.assertAllowed(cluster.id);
   const warnings: Warning[] = [];
@@ -68,10 +73,23 @@ export const checkPinWrites = (
   return { isUnchanged: !changesLabels && !changesSpec && !changesRecord, warnings };
 };
 
+/** Whether the write has made Swarm replace a running task that may stay on its node (moved-tasks.ts). */
+const restartsTask = (
+  { nodes }: Cluster,
+  before: ServiceRead,
+  { service, stored, upToDate }: ServiceRead,
+): boolean =>
+  before.tasks.some((task) => {
+    const node = nodes.get(task.nodeId ?? '');
+    const mayStay = node && (!hasPin(stored.spec) || hasPinLabel(node, service.name));
+    return mayStay && isRunning(task) && before.upToDate.has(task.id) && !upToDate.has(task.id);
+  });
+
 /** Gives the spec a pin on this many hosts, and reads it back. */
 export const applyPinToSpec = (
   deps: PinDeps,
   run: Run,
+  target: Target,
   clusterId: string,
   read: ServiceRead,
   hostCount: number,
@@ -89,8 +107,15 @@ export const applyPinToSpec = (
       () =>
         new Failure('NOT_OBSERVED', `the new constraints of ${name} did not appear`, 'run the command again'),
     );
-    if ((isWritten || run.resumed) && !findRunRisk(written))
-      await overwritePreviousPin(deps, run, clusterId, written, hostCount);
+    if ((!isWritten && !run.resumed) || findRunRisk(written)) return;
+    if (!restartsTask(requireCluster(deps.clusters, clusterId), read, written))
+      return overwritePreviousPin(deps, run, clusterId, written, hostCount);
+    // Another write would end the update for Swarm and the agents, and can leave the new task pending for good.
+    run.warn(toRestartedWarning(read.service));
+    await awaitTasks(deps, run, target, { clusterId, deadlineSeconds: restartDeadlineSeconds }, read);
+    const restarted = await readWritten();
+    if (restarted && !findOpenUpdate(restarted))
+      await overwritePreviousPin(deps, run, clusterId, restarted, hostCount);
   });
 
 /** @param before the service before its pin changed. */

@@ -18,7 +18,7 @@ import type { Hosts } from '../../../../hosts/registry.ts';
 import { mutationStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
-import { hasLocalData } from '../../../nodes/impact/local-data.ts';
+import { classifyMounts, hasLocalData } from '../../../nodes/impact/local-data.ts';
 import { toImpactService } from '../../../nodes/impact/state.ts';
 import { predictSpec, predictSpecWithEnv } from '../../moved-tasks.ts';
 import { readServiceOptions, type ServiceOptionsInput, toSpecChange } from '../../options.ts';
@@ -45,9 +45,22 @@ const leavesTie = ({ pins, clusters, hosts }: KeepPinDeps, clusterId: string, sp
   return !!cluster && hasTieMoved(hosts, cluster, pins.find(clusterId, name), { name, constraints });
 };
 
+/** Network storage counts, because an older local volume of that name takes precedence over the spec. */
+const mountsData = ({ TaskTemplate }: ServiceSpec, labels: ServiceSpec['Labels']): boolean =>
+  classifyMounts(TaskTemplate?.ContainerSpec?.Mounts ?? [], labels).some(({ holdsData }) => holdsData);
+
+/** Whether the labels of `next` mark all data of the service, both on its present mounts and on its new ones. */
+export const marksAllData = (current: ServiceSpec, next: ServiceSpec): boolean =>
+  mountsData(current, current.Labels) && !mountsData(current, next.Labels) && !mountsData(next, next.Labels);
+
+/** Only full protection removes the record and the node label afterwards. */
+const mayEndPin = ({ pins, clusters }: KeepPinDeps, clusterId: string, { Name }: ServiceSpec): boolean =>
+  clusters.find(clusterId)?.protection === 'FULL' && pins.find(clusterId, Name ?? '')?.isAutomatic === true;
+
 /**
  * Returns `next` with the pin that it has after a user's write through Skep. Unlike `carryOverPin`, it adjusts the limit
- * of replicas, and ends a pin that the user's own constraint has left.
+ * of replicas, and ends an automatic pin that the user's constraint has left or whose data the write marks. A later
+ * write could not do that during an outage, because the change would wait for a task that the pin blocks.
  * @param replacesTasks whether the write does so anyway.
  */
 export const carryOverPinToWrite = (
@@ -59,6 +72,7 @@ export const carryOverPinToWrite = (
 ): ServiceSpec => {
   if (!hasPin(current) || hasMultiHostPin(current)) return carryOverPin(current, next);
   if (leavesTie(deps, clusterId, next)) return removePin(next);
+  if (mayEndPin(deps, clusterId, current) && marksAllData(current, next)) return removePin(next);
   const startsFirstTask = current.Mode?.Replicated?.Replicas === 0 && next.Mode?.Replicated?.Replicas === 1;
   return addOneHostPin(next, keepsReplicaLimit(current, next, replacesTasks || startsFirstTask));
 };
@@ -77,9 +91,13 @@ export const applyKeepingPin = (
     : result;
 };
 
-/** Completes the requested lists with what the pin of the resulting spec keeps in them. They are only for checks. */
-export const withPinOptions = (requested: ServiceOptionsInput, result: Json): ServiceOptionsInput => {
-  if (!hasPin(result)) return requested;
+/** Completes the requested lists with what the write keeps or ends of a pin. They are only for checks. */
+export const withPinOptions = (
+  requested: ServiceOptionsInput,
+  result: Json,
+  current: Json = {},
+): ServiceOptionsInput => {
+  if (!hasPin(result) && !hasPin(current)) return requested;
   const { constraints, labels } = readServiceOptions(result, 'constraints', 'labels');
   return { ...requested, constraints: [...constraints], labels: requested.labels && [...labels] };
 };

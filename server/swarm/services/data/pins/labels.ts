@@ -7,6 +7,7 @@ import type { Run } from '../../../../operations/action.ts';
 import type { Target } from '../../../../operations/operation.ts';
 import { toNodeTargets } from '../../../../operations/writes.ts';
 import { catchFailure } from '../../../../platform/failure.ts';
+import type { Cluster, ObservedNode } from '../../../clusters/cluster.ts';
 import type { ClusterDeps } from '../../../clusters/deps.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
 import type { NodeUpdater } from '../../../nodes/change.ts';
@@ -26,6 +27,17 @@ export const listHostNames = ({ hosts }: Pick<PinLabelDeps, 'hosts'>, hostIds: r
 
 export const hasPinLabel = ({ labels }: Pick<NodeObservation, 'labels'>, serviceName: string): boolean =>
   isPinValue(labels[toPinLabel(serviceName)]);
+
+/** Returns the nodes whose label a pin on these hosts adds or removes. */
+export const listNodesToRelabel = (
+  hosts: Pick<Hosts, 'find'>,
+  { nodes }: Cluster,
+  serviceName: string,
+  hostIds: readonly string[],
+): ObservedNode[] => {
+  const nodeIds = listNodeIdsOfHosts(hosts, hostIds);
+  return [...nodes.values()].filter((node) => hasPinLabel(node, serviceName) !== nodeIds.includes(node.id));
+};
 
 /** Returns the labels that the node of a host has by the records. */
 export const listPinLabelsOfHost = (

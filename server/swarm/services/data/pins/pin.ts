@@ -164,7 +164,7 @@ export const pinServiceAction = (deps: PinDeps) => {
         // With the constraint first, Swarm would stop the task on a node that lacks the label.
         await writePinLabels(deps, run, clusterId, name);
         if (!before) return;
-        await applyPinToSpec(deps, run, clusterId, before, hostIds.length);
+        await applyPinToSpec(deps, run, target, clusterId, before, hostIds.length);
         if (plan.previous.length > 0 && !hasPin(before.stored.spec))
           await recordDroppedPin(clusterId, before);
         const nodeIds = listNodeIdsOfHosts(deps.hosts, hostIds);

@@ -6,12 +6,14 @@ import { defineAction, type ValidationWithEffect } from '../../../../operations/
 import { defineMutation } from '../../../../operations/mutation.ts';
 import { noEffect } from '../../../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../../../operations/unchanged.ts';
+import { mergeGuards } from '../../../../operations/validation.ts';
 import { nextStep } from '../../../../platform/next-step.ts';
 import { referenceSchema } from '../../../../platform/reference-schema.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import { findWritableCluster, getWritableCluster, requireCluster } from '../../../clusters/find.ts';
 import { toImpactService } from '../../../nodes/impact/state.ts';
 import { predictSpecChanges } from '../../plan/service-effect.ts';
+import { isStuck } from '../../rollout/stuck.ts';
 import {
   applyPinToSpec,
   checkPinWrites,
@@ -20,10 +22,13 @@ import {
   recordPinChange,
 } from './apply-pin.ts';
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
+import { listHeldNodes } from './hold-wait.ts';
 import { listHostNames, listPinNodes, writePinLabels } from './labels.ts';
+import { checkOverbookedNodes } from './overbooked-nodes.ts';
 import { listExclusiveMounts } from './replica-limit.ts';
 import { type PinDeps, resolvePinTarget } from './resolve.ts';
-import { formatData, type PinSubject, toDataFinding, warnOfRestart } from './validate-pin.ts';
+import { warnOfRestart } from './side-effects.ts';
+import { formatData, type PinSubject, toDataFinding } from './validate-pin.ts';
 
 export const unpinServiceMutation = defineMutation(
   'unpinService',
@@ -63,14 +68,27 @@ const validateUnpin = async (deps: PinDeps, subject: PinSubject): Promise<Valida
     `${name} may later start without its data`,
     `may start on another node at its next restart, without its data: ${formatData(places)}`,
   );
+  const needsOneWriter = places.length > 0 && listExclusiveMounts(stored.spec).length > 0;
+  const twoWritersTitle = `two tasks of ${name} may write to the same data`;
+  const [heldNode] = needsOneWriter ? listHeldNodes(cluster.nodes, service) : [];
+  const endOfHold = heldNode && {
+    ...toDataFinding(
+      subject,
+      twoWritersTitle,
+      `may start on ${heldNode.hostname} while its old task there still writes, because the hold ends with the pin`,
+    ),
+    nextSteps: [nextStep('Unpin it when the old task has stopped. See its tasks', skep.listTasks(name))],
+  };
   if (deps.pins.find(cluster.id, name)?.tie !== undefined) {
     const detail =
       'stays on its node, but after a network cut, its new task may start while the old one still writes';
-    const finding = toDataFinding(subject, `two tasks of ${name} may write to the same data`, detail);
-    const isAtRisk = places.length > 0 && listExclusiveMounts(stored.spec).length > 0;
+    const finding = toDataFinding(subject, twoWritersTitle, detail);
     return {
+      guards: endOfHold ? [{ guard: 'LOCAL_DATA', ...endOfHold }] : [],
       warnings: [
-        ...(isAtRisk ? [{ code: 'TWO_WRITERS' as const, target: service.id, ...finding }] : []),
+        ...(needsOneWriter && !endOfHold
+          ? [{ code: 'TWO_WRITERS' as const, target: service.id, ...finding }]
+          : []),
         ...warnOfRestart(deps, cluster.id, read),
       ],
       effect: noEffect,
@@ -98,6 +116,7 @@ const validateUnpin = async (deps: PinDeps, subject: PinSubject): Promise<Valida
       ...(missed.length === 0 && places.length > 0
         ? [{ code: 'LOCAL_DATA' as const, target: service.id, ...later }]
         : []),
+      ...(endOfHold ? [{ code: 'TWO_WRITERS' as const, target: service.id, ...endOfHold }] : []),
       ...warnOfRestart(deps, cluster.id, read),
     ],
     effect: await predictSpecChanges(deps, cluster, [change], []),
@@ -118,6 +137,7 @@ export const unpinServiceAction = (deps: PinDeps) =>
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ cluster, service }, requester) =>
       resolvePinTarget(deps, findWritableCluster(deps, cluster, requester), service),
+    interrupts: isStuck(deps),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     writes: ({ clusterId, name }, { targets }) => ({
       nodes: { targets: listPinNodes(deps, clusterId, name) },
@@ -135,7 +155,12 @@ export const unpinServiceAction = (deps: PinDeps) =>
       plan.isUnchanged = isUnchanged && (!optsOut(subject) || deps.pins.hasOptOut(clusterId, name));
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
       const result = await validateUnpin(deps, subject);
-      return { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
+      const overbooked = checkOverbookedNodes(deps, subject.cluster, name, []);
+      return {
+        ...result,
+        guards: mergeGuards([...(result.guards ?? []), ...overbooked.guards]),
+        warnings: [...(result.warnings ?? []), ...overbooked.warnings, ...warnings],
+      };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {
@@ -143,7 +168,7 @@ export const unpinServiceAction = (deps: PinDeps) =>
         if (plan.isUnchanged) return markUnchanged(run, target);
         const read = await readTarget(deps, plan, target);
         // With the labels first, Swarm would stop the tasks.
-        if (read) await applyPinToSpec(deps, run, clusterId, read, 0);
+        if (read) await applyPinToSpec(deps, run, target, clusterId, read, 0);
         const isOptOut = optsOut({ cluster: requireCluster(deps.clusters, clusterId), name, read });
         await deps.pins.save({ clusterId, serviceName: name, hostIds: [], isOptOut });
         recordPinChange(run, target, plan, []);

@@ -14,7 +14,6 @@ import type { Cluster, ObservedNode } from '../../../clusters/cluster.ts';
 import { formatAnonymousData, formatLocalData } from '../../../nodes/impact/local-data.ts';
 import { withLabels } from '../../../nodes/label-moves.ts';
 import { toNodeReference } from '../../../nodes/node-reference.ts';
-import { listTasksWithOlderCredentials } from '../../moved-tasks.ts';
 import { predictSpecChanges } from '../../plan/service-effect.ts';
 import type { ServiceRead } from '../../read.ts';
 import { type DataRecord, isRecordOf } from '../inventory/record.ts';
@@ -26,9 +25,11 @@ import { warnAboutStartFirst } from '../warnings/start-first-warning.ts';
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
 import { warnAboutHoldLimits } from './hold-warnings.ts';
 import { listNodeIdsOfHosts } from './labels.ts';
+import { checkOverbookedNodes } from './overbooked-nodes.ts';
 import type { PinDeps } from './resolve.ts';
 import { suggestPinToRestoredData } from './restored-data.ts';
 import { findPinObstacle, noHostFailure, refusePin } from './rules.ts';
+import { warnOfIgnoredPorts, warnOfRestart } from './side-effects.ts';
 import { getPinSpecChange, withPin } from './write-spec.ts';
 
 /** `read` is null if the service was removed. */
@@ -222,12 +223,6 @@ const checkData = (
   };
 };
 
-export const warnOfRestart = ({ registries }: PinDeps, clusterId: string, read: ServiceRead): Warning[] => {
-  if (listTasksWithOlderCredentials(read, registries.list(clusterId)).length === 0) return [];
-  const message = `Docker may restart ${read.service.name}, because it started before its registry credentials were renewed`;
-  return [{ code: 'MAY_RESTART', message, target: read.service.id }];
-};
-
 const predictEffect = async (
   deps: PinDeps,
   { cluster, name }: PinSubject,
@@ -264,8 +259,10 @@ export const validatePin = async (
   const obstacle = read && findPinObstacle(read, nodes);
   if (obstacle) throw obstacle;
   const nodeIds = nodes.map(({ id }) => id);
-  const { guards, warnings } = checkData(deps, subject, nodeIds);
-  if (!read) return { guards, warnings, effect: noEffect };
+  const checks = [checkData(deps, subject, nodeIds), checkOverbookedNodes(deps, cluster, name, hostIds)];
+  const guards = checks.flatMap((check) => check.guards);
+  const warnings = checks.flatMap((check) => check.warnings);
+  if (!read) return { guards: mergeGuards(guards), warnings, effect: noEffect };
   const swap: Warning = {
     code: 'REPLICAS_MAY_SWAP',
     message: `a replica of ${name} may start on any free one of its ${hostIds.length} hosts, and then uses the data there`,
@@ -280,6 +277,7 @@ export const validatePin = async (
       ...warnOfScaledAwayData(read.service, locateServiceData(deps.dataTracker, cluster, read), nodeIds),
       ...(hostIds.length > 1 ? [swap] : []),
       ...(keepsTasks && changesSpec ? warnOfRestart(deps, cluster.id, read) : []),
+      ...(keepsTasks && !hasPin(read.stored.spec) ? warnOfIgnoredPorts(read.service) : []),
     ],
     effect: await predictEffect(deps, subject, read, nodeIds),
   };

@@ -32,7 +32,7 @@ it('gives a cluster one note, which starts with the worst fault', () => {
       kind: 'ENGINE_FAULTS',
       severity: 'NOTE',
       cause: expect.stringMatching(
-        /Engine 26\.1\.5\+dfsg1, 29\.7\.2: a worker can .*; and 2 more\. .*backported/,
+        /Engine 26\.1\.5\+dfsg1, 29\.7\.2: a worker can .*; and 3 more\. .*backported/,
       ),
       next: { text: expect.stringContaining('29.10.0 or later') },
     },
