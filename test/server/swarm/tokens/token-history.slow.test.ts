@@ -123,6 +123,7 @@ it('rotates a token while a CA rotation waits, and finds each rotation with its 
   onTestFinished(events.stop);
   await until(events.isOpen, 'the subscription is open');
   await getHost(1).kill9();
+  await until(async () => (await api.nodes())['web-2'].Status.State === 'down', 'web-2 is Down', 60_000);
   const { id } = await startOperation(system.graphql, 'rotateCA', { cluster, deadlineSeconds: 3_600 });
   await until(async () => (await api.get('/swarm')).RootRotationInProgress, 'the CA rotation has begun');
 
