@@ -54,7 +54,7 @@ const findDoubt = (
   if (host?.isEphemeral) return `has data on ${hostname}, which is an ephemeral host`;
   if (!places.some(({ record }) => record?.isShared === false))
     return places.every(({ kind }) => kind === 'BIND')
-      ? `has a folder on ${hostname}, whose agent cannot confirm that it is local. An agent in a container needs the host’s mount table, so run a new install command there: skep host add`
+      ? `has a folder on ${hostname}, whose agent cannot confirm that it is local. An agent in a container needs the host’s mount table, which a new install command gives it`
       : `has data on ${hostname}, whose agent has not confirmed that this storage is local`;
   const copy = dataTracker
     .listInCluster(cluster.id)

@@ -6,7 +6,6 @@ import { protectionActor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Operations } from '../../../operations/operations.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { formatNextStep } from '../../../platform/next-step.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -18,7 +17,6 @@ import { warnAboutHoldLimits } from '../../../swarm/services/data/pins/hold-warn
 import {
   describeOverbooking,
   listOverbookedPinNodes,
-  suggestFreeing,
 } from '../../../swarm/services/data/pins/overbooked-nodes.ts';
 import type { PinDeps } from '../../../swarm/services/data/pins/resolve.ts';
 import { findOpenUpdate, replacesPreviousRelease } from '../../../swarm/services/data/pins/rollback-loss.ts';
@@ -89,8 +87,7 @@ const assertLabelStopsNoTask = (
   hostId: string,
 ): void => {
   const [node] = listOverbookedPinNodes(deps, cluster, name, [hostId]);
-  if (node)
-    throw new Failure('BUSY', `${describeOverbooking(node)}. ${formatNextStep(suggestFreeing(node))}`);
+  if (node) throw new Failure('BUSY', describeOverbooking(node));
 };
 
 /** A pin would keep a service on a node that a user has decided to take it away from. */

@@ -44,7 +44,7 @@ export const adviseOnPorts = (services: readonly Pick<Service, 'name' | 'ports'>
   return names.length > 0
     ? [
         nextStep(
-          `Change the ports of ${formatNames(names, 3)} only with skep, or with docker service update --force`,
+          `Change the ports of ${formatNames(names, 3)} with Skep, because Docker applies them only in a forced update`,
         ),
       ]
     : [];

@@ -86,7 +86,7 @@ it('reports a port that docker has removed and that the task still has', async (
   const Ports = [{ TargetPort: 5432, PublishedPort: 5432, PublishMode: 'host' }];
   const taskId = await createDatabase('published', { endpoint: { Ports } });
   expect((await swarm.skep('swarm update --protect --dry-run')).err).toContain(
-    'Change the ports of published only with skep',
+    'Change the ports of published with Skep',
   );
   await setProtection('FULL');
   await swarm.waitUntilPinned('published');
