@@ -1,6 +1,6 @@
 // Decides which warnings a person confirms before a change. The code decides, so older servers are covered too.
 
-/** Data would be left behind, replaced or forgotten, or a service would stop or change as a side effect. */
+/** Data would be left behind, replaced or forgotten, a service would stop or change, or someone’s drain would end. */
 export const confirmationCodes = [
   'LOCAL_DATA',
   'ANONYMOUS_DATA',
@@ -10,6 +10,7 @@ export const confirmationCodes = [
   'MOVE_DOWNTIME',
   'SOURCE_FORGOTTEN',
   'STACKS_AFFECTED',
+  'ENDS_OTHER_REQUEST',
 ] as const;
 
 export type ConfirmationCode = (typeof confirmationCodes)[number];

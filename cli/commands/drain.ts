@@ -11,6 +11,7 @@ import {
   DrainNodesDocument,
   type OperationFieldsFragment,
 } from '../generated/documents.ts';
+import { addExpectedOptions, type ExpectedOptions, toExpectedInput } from '../node/expected.ts';
 import { formatTable } from '../output/print.ts';
 import { printNodesOfHosts, toNodesInput } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
@@ -25,7 +26,7 @@ const gracefulDescription =
 /** @param parent the program, or the group `node` */
 export const addDrain = (runtime: CliRuntime, parent: Command): void => {
   const name = parent.parent ? 'node drain' : 'drain';
-  addSubcommand<{ deadline?: number; parallel?: boolean; graceful?: boolean }>(
+  addSubcommand<ExpectedOptions & { deadline?: number; parallel?: boolean; graceful?: boolean }>(
     runtime,
     parent,
     'drain <node...>',
@@ -38,10 +39,12 @@ export const addDrain = (runtime: CliRuntime, parent: Command): void => {
       ],
     },
     (command) =>
-      command
-        .addOption(deadlineOption('time limit; the nodes stay drained after it'))
-        .option('--graceful', gracefulDescription)
-        .option('--parallel', 'drain all nodes at the same time; default: one by one'),
+      addExpectedOptions(
+        command
+          .addOption(deadlineOption('time limit; the nodes stay drained after it'))
+          .option('--graceful', gracefulDescription)
+          .option('--parallel', 'drain all nodes at the same time; default: one by one'),
+      ),
     async (session, names, options) =>
       runAction(
         session,
@@ -50,6 +53,7 @@ export const addDrain = (runtime: CliRuntime, parent: Command): void => {
           ...(await toNodesInput(session, names)),
           deadlineSeconds: options.deadline,
           parallel: options.parallel,
+          ...toExpectedInput(options),
           graceful: options.graceful,
         },
         options,

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { showFound } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { NodeDetailsDocument } from '../generated/documents.ts';
-import { fetchLastChanges } from '../node-changes.ts';
+import { fetchLastChanges, noChanges } from '../node-changes.ts';
 import { formatPrettyNode, toDockerNode } from '../output/format-node.ts';
 import { addPrettyOption, type PrettyOptions, printInspected } from '../output/inspect-output.ts';
 import { getSelectedClusterId, nodeNotFoundError, resolveNodeRefs } from '../resolve-names.ts';
@@ -27,7 +27,7 @@ export const addNodeInspect = (runtime: CliRuntime, node: Command): void => {
         refs.map(async (ref, index) => {
           const { node: row } = await session.request(NodeDetailsDocument, { ref, cluster });
           if (!row) return nodeNotFoundError(names[index] ?? ref, cluster);
-          return { ...row, lastChanges: isPretty ? await fetchLastChanges(session, row) : [] };
+          return { ...row, ...(isPretty ? await fetchLastChanges(session, row) : noChanges) };
         }),
       );
       await showFound(results, (found) =>
@@ -36,7 +36,7 @@ export const addNodeInspect = (runtime: CliRuntime, node: Command): void => {
           found,
           { pretty: isPretty },
           toDockerNode,
-          (row) => formatPrettyNode(row, row.lastChanges),
+          (row) => formatPrettyNode(row, row.lastChanges, row.requests),
           toDockerNode,
         ),
       );

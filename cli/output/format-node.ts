@@ -5,7 +5,11 @@ import { toLabelMap } from '../../shared/labels.ts';
 import { describeNodeChange } from '../../shared/node-change-verbs.ts';
 import { escapeLineBreaks, toSingleLine } from '../../shared/printable.ts';
 import { withoutParentId } from '../../shared/step-reason.ts';
-import type { NodeChangeFieldsFragment, NodeFieldsFragment } from '../generated/documents.ts';
+import type {
+  AvailabilityRequestFieldsFragment,
+  NodeChangeFieldsFragment,
+  NodeFieldsFragment,
+} from '../generated/documents.ts';
 import { capitalize } from './print.ts';
 
 /** Builds the response of GET /nodes/{id} from the fields that Skep has. */
@@ -79,7 +83,7 @@ const formatPluginLines = (plugins: NodeFieldsFragment['plugins']): string[] => 
     : ['Plugins:', ...types.map((type) => ` ${type}:\t\t${formatPlugins(type)}`)];
 };
 
-const formatChangeLine = (change: NodeChangeFieldsFragment): string => {
+const formatChangeLine = (change: Omit<NodeChangeFieldsFragment, 'operation'>): string => {
   const reason = withoutParentId(change.reason);
   return ` - ${toSingleLine(`${describeNodeChange(change)} at ${formatDockerTime(change.at)}${reason === null ? '' : `: ${reason}`}`)}`;
 };
@@ -88,6 +92,7 @@ const formatChangeLine = (change: NodeChangeFieldsFragment): string => {
 export const formatPrettyNode = (
   node: NodeFieldsFragment,
   lastChanges: readonly NodeChangeFieldsFragment[] = [],
+  requests: readonly AvailabilityRequestFieldsFragment[] = [],
 ): string =>
   [
     `ID:\t\t\t${node.id}`,
@@ -108,6 +113,10 @@ export const formatPrettyNode = (
         ]
       : []),
     ...(lastChanges.length === 0 ? [] : ['Last Changes:', ...lastChanges.map(formatChangeLine)]),
+    ...(requests.length === 0 ? [] : ['Availability Requests:']),
+    ...requests.map((request) =>
+      formatChangeLine({ ...request, new: request.availability, at: request.requestedAt }),
+    ),
     'Platform:',
     ` Operating System:\t${node.platform.os}`,
     ` Architecture:\t\t${node.platform.architecture}`,

@@ -1,5 +1,5 @@
-# Gives each listed node exactly its labels: python3 labels.py labels.json
-# The file has the form { "web-2": { "disk": "ssd" }, "web-3": {} }.
+# Gives each listed node exactly these labels that start with "hw.": python3 labels.py labels.json
+# The file has the form { "web-2": { "hw.disk": "ssd" }, "web-3": {} }.
 import json
 import sys
 
@@ -15,6 +15,7 @@ for node, labels in desired.items():
         nodes=[node],
         set=[{"key": key, "value": value} for key, value in labels.items()],
         replace=True,
+        prefix="hw.",
         reason="labels.py",
     )
     if not operation["unchanged"]:

@@ -1,6 +1,7 @@
 // The host model.
 
 import type { HostAddress, HostReport } from '../../protocol/report.ts';
+import type { Actor } from '../audit/actor.ts';
 import { Failure } from '../platform/failure.ts';
 import type { EngineRun } from './engine-run.ts';
 
@@ -32,11 +33,22 @@ export type Quarantine = {
   at: Date;
 };
 
+/** A drain or pause of a node. `action` and `operationId` are null if it was made with docker. `at` is in ISO 8601. */
+export type AvailabilityRequest = {
+  availability: 'PAUSE' | 'DRAIN';
+  actor: Actor;
+  action: string | null;
+  reason: string | null;
+  operationId: string | null;
+  at: string;
+};
+
 export type NodeSettings = {
   hostname: string;
   role: 'MANAGER' | 'WORKER';
   availability: 'ACTIVE' | 'PAUSE' | 'DRAIN';
   labels: Record<string, string>;
+  requests?: readonly AvailabilityRequest[];
 };
 
 /**

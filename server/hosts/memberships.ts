@@ -12,13 +12,20 @@ export const fromMembershipRow = ({
   role,
   availability,
   labelsJson,
+  requestsJson,
   ...row
 }: Row): HostMembership => ({
   ...row,
   settings:
     labelsJson === null
       ? null
-      : ({ hostname, role, availability, labels: JSON.parse(labelsJson) } as NodeSettings),
+      : ({
+          hostname,
+          role,
+          availability,
+          labels: JSON.parse(labelsJson),
+          ...(requestsJson && { requests: JSON.parse(requestsJson) }),
+        } as NodeSettings),
 });
 
 const openMembership = (
@@ -88,12 +95,22 @@ export const isFormerCopy = (host: Host, { nodeId, hostId }: RemovedNode): boole
 /** Completes the memberships in a node, also those of forgotten hosts. */
 export const storeRemovedNode = (
   sql: PreparedWrite,
-  { nodeId, joinedAt, leftAt, settings: { hostname, role, availability, labels } }: RemovedNode,
+  { nodeId, joinedAt, leftAt, settings: { hostname, role, availability, labels, requests } }: RemovedNode,
   exceptHostIds: readonly string[] = [],
 ): void =>
   sql.run(
-    `UPDATE "HostMembership" SET "hostname" = ?, "role" = ?, "availability" = ?, "labelsJson" = ?, "joinedAt" = ?, "leftAt" = COALESCE("leftAt", ?) WHERE "nodeId" = ?${' AND "hostId" <> ?'.repeat(exceptHostIds.length)}`,
-    [hostname, role, availability, JSON.stringify(labels), joinedAt, leftAt, nodeId, ...exceptHostIds],
+    `UPDATE "HostMembership" SET "hostname" = ?, "role" = ?, "availability" = ?, "labelsJson" = ?, "requestsJson" = ?, "joinedAt" = ?, "leftAt" = COALESCE("leftAt", ?) WHERE "nodeId" = ?${' AND "hostId" <> ?'.repeat(exceptHostIds.length)}`,
+    [
+      hostname,
+      role,
+      availability,
+      JSON.stringify(labels),
+      requests ? JSON.stringify(requests) : null,
+      joinedAt,
+      leftAt,
+      nodeId,
+      ...exceptHostIds,
+    ],
   );
 
 /** Applies to a cached host what `storeRemovedNode` wrote. */

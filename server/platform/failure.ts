@@ -80,6 +80,7 @@ export const failureCodes = {
   NOT_MANAGER: 'The host is not a manager.',
   JOIN_PENDING: 'The engine still tries an earlier join. Let it leave first.',
   MANAGER_REMAINS: 'The cluster has no quorum, but a manager is left from which it can be recovered.',
+  PRECONDITION_FAILED: 'The availability, the role or a label of a node is not what you expected.',
   LAST_MANAGER: 'This is the only manager.',
   AUTOLOCK_ON: 'Docker cannot recover a locked swarm. Start the other managers, or rebuild the cluster.',
   AUTOLOCK_OFF: 'Autolock is off, so there is no unlock key.',

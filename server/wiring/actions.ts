@@ -203,7 +203,6 @@ export type ActionDeps = InviteAccountDeps &
     discover: ClusterDiscovery;
     find: FindNodes;
     guards: DrainGuards;
-    nodeChanges: MaintenanceDeps['nodeChanges'];
     workload: WorkloadReader;
     dataTracker: DataTracker;
     state: SwarmState;

@@ -21,6 +21,7 @@ const irregularVerbs: ReadonlyMap<string, readonly [doing: string, done: string]
   ['stop', ['stopping', 'stopped']],
   ['undo', ['undoing', 'undid']],
   ['unpin', ['unpinning', 'unpinned']],
+  ['withdraw', ['withdrawing', 'withdrew']],
 ]);
 
 export const conjugate = (phrase: string, tense: VerbTense): string =>

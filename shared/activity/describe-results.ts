@@ -270,7 +270,13 @@ const mutationRules: Partial<Record<MutationName, ResultRule>> = {
   rollbackStack: withValues,
   rollMaintenance: { values: listAvailabilities },
   scaleService: byChanges,
-  setNodeAvailability: byChanges,
+  setNodeAvailability: {
+    values: summarizeValues,
+    success: (completed, verbosity) =>
+      completed.input?.withdraw === true
+        ? { text: describeRequest(completed, 'done'), values: listAvailabilities(completed, verbosity) }
+        : describeChanges(completed, verbosity),
+  },
   // A grant for a cluster has its id.
   updateApiKey: {
     values: (completed, verbosity) =>

@@ -20,7 +20,9 @@ export const availabilityVerbs: ReadonlyMap<unknown, string> = new Map([
 
 export const setAvailability: Phrase = (request) =>
   fillTargets(
-    `${availabilityVerbs.get(request.input?.availability) ?? 'change the availability of'} {node}`,
+    request.input?.withdraw === true
+      ? 'withdraw a drain or pause of {node}'
+      : `${availabilityVerbs.get(request.input?.availability) ?? 'change the availability of'} {node}`,
     request,
   );
 

@@ -129,7 +129,7 @@ export const corePromises: readonly ProductPromise[] = [
         test: 'test/e2e/restart/lost-responses.slow.test.ts',
         name: 'neither reports SUCCEEDED nor retries when the call had no effect and its outcome is unknown',
         broken: {
-          file: 'server/swarm/nodes/change.ts',
+          file: 'server/swarm/nodes/write-node.ts',
           find: 'if (fresh && node && isApplied(node, fresh)) return fresh;',
           replace: 'if (fresh && node) return fresh;',
         },

@@ -22,6 +22,10 @@ export const nodeCommands = {
   showNodeHistory: (filter: string | { kind: 'removed' }) => read(['skep node history', filter]),
   setAvailability,
   activateNode: (node: string, id = node) => setAvailability('ACTIVE', [node], [id]),
+  withdrawRequest: (node: string, id: string) =>
+    change('setNodeAvailability', ['skep node activate --withdraw', node], {
+      input: { nodes: [id], availability: 'ACTIVE', withdraw: true },
+    }),
   labelNodes: (key: string, value: string, nodes: readonly string[], ids = nodes) =>
     change('updateNodeLabels', ['skep node update --label-add', value ? `${key}=${value}` : key, ...nodes], {
       input: { nodes: ids, set: [{ key, value }] },

@@ -17,9 +17,12 @@ import type { PlannedStep, StepPlan } from './step.ts';
 
 export type StepsEffectDeps = NodeEffectDeps & Pick<ClusterDeps, 'clusters'>;
 
+const isRiskToTasks = (warning: Warning): boolean =>
+  requiresConfirmation(warning) && warning.code !== 'ENDS_OTHER_REQUEST';
+
 /** Whether `predictStepsEffect` replaces this warning of a step's dry run. */
 export const isEffectWarning = (warning: Warning): boolean =>
-  requiresConfirmation(warning) || [...derivedCodes, 'TASKS_MOVE', 'WORKLOAD_UNKNOWN'].includes(warning.code);
+  isRiskToTasks(warning) || [...derivedCodes, 'TASKS_MOVE', 'WORKLOAD_UNKNOWN'].includes(warning.code);
 
 export const predictStepsEffect = async (
   deps: StepsEffectDeps,
@@ -55,7 +58,7 @@ export const predictStepsEffect = async (
   );
   const dataWarnings = others
     .flatMap(({ warnings }) => warnings)
-    .filter((warning) => requiresConfirmation(warning) && !derivedCodes.includes(warning.code));
+    .filter((warning) => isRiskToTasks(warning) && !derivedCodes.includes(warning.code));
   return {
     analysis: services.length === 0 ? null : { services, unchecked: nodeEffect.analysis?.unchecked ?? [] },
     warnings: [...nodeEffect.warnings, ...dataWarnings],

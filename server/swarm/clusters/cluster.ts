@@ -1,5 +1,6 @@
 // The cached model of a cluster, and the values that are derived from it for events.
 
+import type { AvailabilityRequest } from '../../hosts/host.ts';
 import type { NodeFaults } from './health/node-faults.ts';
 import type { NodeHealth } from './health/node-health.ts';
 import { computeQuorum, getCurrentQuorum, isRaftMember, type Quorum } from './health/quorum.ts';
@@ -72,6 +73,8 @@ export type ObservedNode = NodeObservation & {
   /** The diagnosis that was published last. */
   health: NodeHealth;
   faults?: NodeFaults;
+  /** Who wants the node drained or paused, oldest first. */
+  requests?: readonly AvailabilityRequest[];
 };
 
 /**

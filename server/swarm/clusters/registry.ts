@@ -11,6 +11,7 @@ import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
+import { readRequestsFromHistory } from './availability-requests.ts';
 import { describeRemovedNode, type IsDecommission } from './changes/removed-nodes.ts';
 import { forgetTokenRotations } from './changes/token-actors.ts';
 import type { ProtectionLevel } from './cluster.ts';
@@ -131,6 +132,9 @@ export const createClusters = async ({
     });
   for (const row of await db.read.cluster.findMany()) {
     const nodes = row.dissolvedAt ? [] : await readStoredNodes(row.id);
+    for (const node of nodes)
+      if (node.availability !== 'ACTIVE')
+        node.requests ??= await readRequestsFromHistory(db.sql, { ...node, availability: node.availability });
     const storedUnlockKey = await db.read.storedUnlockKey.findUnique({
       where: { clusterId: row.id },
       select: { digest: true, specVersion: true, storedAt: true, revealedAt: true },

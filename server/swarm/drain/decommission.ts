@@ -23,10 +23,11 @@ import { awaitDown, leaveHost } from '../membership/leave/send-leave.ts';
 import { finishLeave } from '../membership/leave/stop-leftover-tasks.ts';
 import { leavePartitionedHost, removeNode } from '../membership/remove.ts';
 import { demoteToLeave } from '../nodes/demote.ts';
-import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
+import { awaitEmpty } from '../nodes/empty.ts';
 import { moveDataStep } from '../nodes/impact/remedies.ts';
 import { findHostOfNode } from '../nodes/node-host.ts';
 import { inRequestOrder, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
+import { restoreAvailability } from '../nodes/restore-availability.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { isDemotionReachable } from '../nodes/validate-roles.ts';
 import { retryRead } from '../services/temporary/remove-temporary.ts';
@@ -37,7 +38,6 @@ import { createTaskProgress, drainInputSchema, forEachNodeInTurn } from './drain
 import { startDrain } from './graceful.ts';
 import { requireReplacements } from './require-replacements.ts';
 import { retireHost } from './retire-host.ts';
-import { revertDrain } from './revert-drain.ts';
 import {
   assertMayDemote,
   assertRemovable,
@@ -96,9 +96,9 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
   /** A node that was paused for the moves gets its availability back if its turn never came. */
   const activateSkippedNodes = async (run: Run, { clusterId, earlier }: Plan): Promise<void> => {
     const { nodes } = await retryRead(run, () => change.readForChange(clusterId));
-    for (const { id, availability } of nodes)
-      if (availability === 'PAUSE' && earlier[id] === 'ACTIVE' && getStepStart(run, 'drain', [id]) === null)
-        await restoreAvailability(deps, run, clusterId, id, 'ACTIVE');
+    for (const { id, hostname, availability } of nodes)
+      if (availability !== 'ACTIVE' && earlier[id] === 'ACTIVE' && getStepStart(run, 'drain', [id]) === null)
+        await restoreAvailability(deps, run, { clusterId, id, hostname, earlier: 'ACTIVE' });
   };
 
   const getStepStart = ({ operation }: Run, name: string, ids: readonly string[]): string | null =>
@@ -149,7 +149,8 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
     if (restored) return restored;
     if (!run.cancel.aborted) await requireReplacements(deps, run, plan, { node, earlier, deadline });
     return run.cancel.aborted
-      ? revertDrain(deps, run, { clusterId: plan.clusterId, id, hostname, earlier })
+      ? (await restoreAvailability(deps, run, { clusterId: plan.clusterId, id, hostname, earlier }))
+          .description
       : null;
   };
 

@@ -9,9 +9,8 @@ import type { DrainGuards } from '../nodes/drain-guards.ts';
 import { type NodesPlan, nodesInputSchema } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import type { GracefulDeps, GracefulPlan } from './graceful.ts';
-import type { RevertDeps } from './revert-drain.ts';
 
-export type DrainDeps = GracefulDeps & RevertDeps & { find: FindNodes; guards: DrainGuards };
+export type DrainDeps = GracefulDeps & { find: FindNodes; guards: DrainGuards };
 
 export const drainInputSchema = nodesInputSchema.extend({
   deadlineSeconds: optional(z.number().int().min(1).max(86_400), 600),

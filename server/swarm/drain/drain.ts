@@ -14,7 +14,15 @@ import { writesWhileDraining } from '../../operations/writes.ts';
 import { Failure } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { awaitEmpty } from '../nodes/empty.ts';
+import { assertExpectedValues, expectedValuesSchema } from '../nodes/expected-values.ts';
 import { requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
+import { restoreAvailability } from '../nodes/restore-availability.ts';
+import {
+  joinSharedDrain,
+  listUnsharedNodes,
+  type SharedDrainPlan,
+  shareMaintainedNodes,
+} from '../nodes/shared-drain.ts';
 import { releaseServiceLocks } from '../services/temporary/repeat-write.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
 import { warnOfPendingReplacements } from './await-workload.ts';
@@ -26,11 +34,13 @@ import {
   forEachNodeInTurn,
 } from './drain-plan.ts';
 import { startDrain } from './graceful.ts';
-import { revertDrain } from './revert-drain.ts';
 import { validateDrain } from './validate-drain.ts';
 
-const inputSchema = drainInputSchema.extend({ parallel: optional(z.boolean(), false) });
-type Plan = DrainPlan & { parallel: boolean };
+const inputSchema = drainInputSchema.extend({
+  parallel: optional(z.boolean(), false),
+  expected: optional(expectedValuesSchema, []),
+});
+type Plan = DrainPlan & SharedDrainPlan & { parallel: boolean };
 
 export const drainNodesMutation = defineMutation('drainNodes', 'node:availability', inputSchema, [
   'service:write',
@@ -62,6 +72,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
       );
     if (!run.cancel.aborted && !hasStarted && node) {
       // The previous nodes took time, so validate again against the current state.
+      assertExpectedValues(run.operation, [node]);
       const guards = deps.guards
         .validate(run.operation, state.nodes, [node])
         .filter(({ guard }) => guard === 'LAST_ACTIVE_NODE');
@@ -71,6 +82,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
         run.warn({ code: 'ALREADY_DRAINED', message: `${target.name} was already in drain`, target: nodeId });
       }
     }
+    await joinSharedDrain(deps, run, plan, { id: nodeId, hostname: target.name });
     const restored =
       node && (await startDrain(deps, run, plan, { node, earlier, purpose: 'DRAIN', deadline }));
     if (restored) return skipTarget(target, `cancelled; ${restored}`);
@@ -82,8 +94,13 @@ export const drainNodesAction = (deps: DrainDeps) => {
         baseline: plan.baselines?.[nodeId] ?? [],
         node: 'LEAVING',
       });
-    const reverted = await revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier });
-    skipTarget(target, `cancelled; ${reverted}`);
+    const { description } = await restoreAvailability(deps, run, {
+      clusterId,
+      id: nodeId,
+      hostname: target.name,
+      earlier,
+    });
+    skipTarget(target, `cancelled; ${description}`);
   };
 
   return defineAction({
@@ -94,17 +111,17 @@ export const drainNodesAction = (deps: DrainDeps) => {
       { deadlineSeconds, parallel, graceful, ...nodes },
       requester,
     ): Promise<ResolvedAction<Plan>> =>
-      resolveNodes(deps.find, nodes, requester, {
-        deadlineSeconds,
-        parallel,
-        graceful,
-        earlier: {},
-      }),
+      shareMaintainedNodes(
+        deps,
+        resolveNodes(deps.find, nodes, requester, { deadlineSeconds, parallel, graceful, earlier: {} }),
+      ),
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     writes: writesWhileDraining,
     validate: async (plan, operation) => {
       const state = await change.readForChange(plan.clusterId);
       const targets = requireNodes(state, plan.nodeIds);
+      assertExpectedValues(operation, targets);
+      const unshared = listUnsharedNodes(deps, plan, targets);
       if (targets.some(({ availability }) => availability !== 'DRAIN')) change.assertAllowed(plan.clusterId);
       predictUnchanged(
         operation,
@@ -135,7 +152,10 @@ export const drainNodesAction = (deps: DrainDeps) => {
       return {
         effect: preview.effect,
         warnings: notReadyWarnings,
-        guards: [...deps.guards.validate(operation, state.nodes, targets), ...preview.guards],
+        guards: [
+          ...(unshared.length > 0 ? deps.guards.validate(operation, state.nodes, unshared) : []),
+          ...preview.guards,
+        ],
       };
     },
     execute: async (run, plan) => {

@@ -21,10 +21,11 @@ import { pickFindingDetails } from '../../platform/finding.ts';
 import { mutationStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
-import { setAvailability } from '../nodes/availability.ts';
-import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
+import type { EmptyDeps } from '../nodes/empty.ts';
 import { findNodeReference } from '../nodes/node-reference.ts';
 import { requireNodes } from '../nodes/plan.ts';
+import { recordRequest, setAvailability } from '../nodes/requests.ts';
+import { restoreAvailability } from '../nodes/restore-availability.ts';
 import { removeAllTemporary, retryRead } from '../services/temporary/remove-temporary.ts';
 import { waitForKnownNodes } from './await-known-nodes.ts';
 import { addAndAwaitRestarts } from './await-restarts.ts';
@@ -223,12 +224,11 @@ const restoreNodeAndServices = async (
     run.warn({ code: 'NODE_STAYS_PAUSED', message, title, nextSteps, target: node.id });
     return `${node.hostname} stays paused`;
   }
-  const [current] = requireNodes(await retryRead(run, () => deps.change.readForChange(clusterId)), [node.id]);
-  if (current?.availability !== earlier) await restoreAvailability(deps, run, clusterId, node.id, earlier);
+  const { description } = await restoreAvailability(deps, run, { ...node, clusterId, earlier });
   // Swarm does not bring back a task that has already stopped, and its replacement may keep failing.
   const baseline = (baselines?.[node.id] ?? []).filter(({ isGlobal }) => !isGlobal);
   await warnOfPendingReplacements(deps, run, { clusterId, nodeId: node.id, baseline, node: 'BACK' });
-  return `${node.hostname} is ${earlier} again`;
+  return description;
 };
 
 /** Restores the node and its services, then throws the failure with the state that the node is left in. */
@@ -260,6 +260,8 @@ export const startDrain = async (
 ): Promise<string | null> => {
   const { clusterId } = plan;
   const { node } = start;
+  if (node.availability === 'DRAIN' && !run.cancel.aborted)
+    await recordRequest(deps, run, clusterId, node.id, 'DRAIN');
   // A failed read never blocks a plain drain.
   await recordBaseline(deps, run, plan, node, plan.graceful === true || start.purpose !== 'DRAIN');
   if (!plan.graceful || start.earlier === 'DRAIN') {

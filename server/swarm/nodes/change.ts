@@ -1,48 +1,27 @@
-// Updates one node: writes through a manager, then polls until the change is observed.
+// Reads a cluster for a change of its nodes, and updates a node, if necessary only while it is as it was read.
 
+import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../../shared/clock.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
-import { remedies } from '../../platform/remedies.ts';
-import type { ExpectationDetails } from '../clusters/changes/attribution.ts';
-import { pickUserFields } from '../clusters/changes/node-changes.ts';
 import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import type { LeaderlessGuard } from '../clusters/health/leaderless.ts';
-import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ConfirmedRead } from '../clusters/observe/confirmed-read.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import type { ClusterReader, FreshRead, SingleNodeRead } from '../clusters/observe/read.ts';
-
-export type NodeChange = {
-  role?: 'worker' | 'manager';
-  availability?: 'active' | 'pause' | 'drain';
-  setLabels?: readonly { key: string; value: string }[];
-  removeLabels?: readonly string[];
-  /** Nothing is written if the node has changed since it had this version. */
-  ifVersion?: number;
-  /** Distinguishes this write from an equal one of the same operation, which would not be sent again. */
-  stepKey?: string;
-  details?: ExpectationDetails | undefined;
-};
-
-/** Hooks that interpret the reads while a change is awaited. */
-export type ObserveHooks = {
-  /** Returns a failure if further waiting cannot succeed. */
-  findFailure?(): Failure | null;
-  /** Explains the delay, for the step's detail. */
-  explainDelay?(node: NodeObservation, waitedMs: number): string | null;
-  /**
-   * Returns the failure to throw on timeout.
-   * @default NOT_OBSERVED
-   */
-  explainTimeout?(node: NodeObservation): Failure | null;
-  /** Describes the final state, for the step's detail. */
-  describeResult?(state: FreshRead): string;
-};
+import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
+import { assertExpectedValues, getNodeValue, listExpectedValues } from './expected-values.ts';
+import { requireNode } from './plan.ts';
+import { createRequestStore } from './request-store.ts';
+import {
+  type IsApplied,
+  listWrittenValues,
+  type NodeChange,
+  type ObserveHooks,
+  writeNode,
+} from './write-node.ts';
 
 /**
  * Slightly more than the watcher's interval. Engines without a leader do not respond to the watcher, so their
@@ -50,45 +29,13 @@ export type ObserveHooks = {
  */
 const recentMs = 2_500;
 
+/** An election takes up to 27 seconds (measured). */
+const readTimeoutMs = 40_000;
+const maxAttempts = 20;
+
+type Observe = [isApplied: IsApplied, timeoutMs?: number, hooks?: ObserveHooks];
+
 export type NodeUpdater = ReturnType<typeof createNodeUpdater>;
-
-/** Returns the changes that the watcher will observe, so that they are not recorded as external. */
-const toExpectations = (clusterId: string, nodeId: string, change: NodeChange) => {
-  const subject = { clusterId, subjectId: nodeId, details: change.details };
-  return [
-    ...(change.role ? [{ ...subject, path: 'role', value: change.role.toUpperCase() }] : []),
-    ...(change.availability
-      ? [{ ...subject, path: 'availability', value: change.availability.toUpperCase() }]
-      : []),
-    ...(change.setLabels ?? []).map(({ key, value }) => ({ ...subject, path: `labels.${key}`, value })),
-    ...(change.removeLabels ?? []).map((key) => ({ ...subject, path: `labels.${key}`, value: null })),
-  ];
-};
-
-const toUpdateCommand = (
-  clusterId: string,
-  nodeId: string,
-  { stepKey = '1', details, ...change }: NodeChange,
-): ManagerChange<'UpdateNode'> => {
-  // The step name includes the availability, because a drain and its reversal are two steps of one operation.
-  const changeKey = Object.keys(change)
-    .sort()
-    .map((field) => (field === 'availability' ? `availability=${change.availability}` : field))
-    .join('+');
-  return {
-    step: `update:${nodeId}:${changeKey}:${stepKey}`,
-    body: {
-      kind: 'UpdateNode',
-      node: nodeId,
-      role: change.role ?? null,
-      availability: change.availability ?? null,
-      setLabels: change.setLabels ?? [],
-      removeLabels: change.removeLabels ?? [],
-      ...(change.ifVersion !== undefined && { ifVersion: change.ifVersion }),
-    },
-    expectations: toExpectations(clusterId, nodeId, { ...change, details }),
-  };
-};
 
 export const createNodeUpdater = ({
   read,
@@ -102,6 +49,48 @@ export const createNodeUpdater = ({
   unlessLeaderless: LeaderlessGuard;
   clock: Clock;
 }) => {
+  const requests = createRequestStore(deps.clusters);
+
+  /**
+   * Reads the node, and writes what `decide` returns unless the node has changed since that read. It then starts again,
+   * because the version also grows with the node's status. Agents up to 0.6.0 write in any case.
+   * @param decide returns null if nothing has to be written.
+   * @returns false if nothing was written.
+   * @throws Failure BUSY if the node keeps changing, that of `decide`, or as `writeNode`.
+   */
+  const applyToCurrent = async (
+    run: Run,
+    clusterId: string,
+    nodeId: string,
+    decide: (node: NodeObservation) => NodeChange | null,
+    ...observe: Observe
+  ): Promise<boolean> => {
+    const tryRead = () => read.fresh(clusterId).catch(ignoreFailure);
+    for (let attempt = 1; ; attempt += 1) {
+      const state =
+        (await waitFor(run, tryRead, { timeoutMs: readTimeoutMs, intervalMs: 500 })) ??
+        (await read.fresh(clusterId));
+      const node = requireNode(state, nodeId);
+      const change = decide(node);
+      if (!change) {
+        run.observed(state.began);
+        return false;
+      }
+      // A read decides whether a write is needed, so a resumed operation never looks for this command.
+      const conditional = { ...change, ifVersion: node.version, stepKey: randomUUID() };
+      const result = await writeNode({ ...deps, read }, run, clusterId, nodeId, conditional, ...observe);
+      if (result !== 'CONFLICT') return result === 'CHANGED';
+      if (attempt === maxAttempts)
+        throw new Failure(
+          'BUSY',
+          `${node.hostname} keeps changing, so Skep did not write it`,
+          'send a new request',
+          { isRetryable: false },
+        );
+      await clock.delay(attempt * 20, run.signal);
+    }
+  };
+
   return {
     /** Whether the cluster can be read now. */
     isReachable: read.isReachable,
@@ -137,87 +126,39 @@ export const createNodeUpdater = ({
       getWritableCluster(deps, clusterId);
       return unlessLeaderless(clusterId, readConfirmed(clusterId));
     },
+    requests,
+    applyToCurrent,
     /**
-     * Sends the change and waits until it is observed.
-     * @param isApplied tests each read for the desired state. It is also called with the node alone, as its
-     * agent read it after the write, except for a role change, which involves the other managers.
+     * Sends the change and waits until it is observed. If the operation has expected values for the node, the change is
+     * written only while the node has them.
      * @returns false if the node was already in that state, so that nothing was written.
-     * @throws Failure NODE_NOT_FOUND, NOT_OBSERVED, OUTCOME_UNKNOWN, CLUSTER_UNREACHABLE, or the engine's
-     * error.
+     * @throws Failure PRECONDITION_FAILED, or as `writeNode`.
      */
     apply: async (
       run: Run,
       clusterId: string,
       nodeId: string,
       change: NodeChange,
-      isApplied: (node: NodeObservation, state?: FreshRead) => boolean,
-      observeTimeoutMs: number = 30_000,
-      hooks: ObserveHooks = {},
+      ...observe: Observe
     ): Promise<boolean> => {
-      const before = requireCluster(deps.clusters, clusterId).nodes.get(nodeId);
-      const recordObserved = (after: NodeObservation | undefined, at: Date): void => {
-        run.observed(at);
-        if (before && after) run.changed(nodeId, diffValues(pickUserFields(before), pickUserFields(after)));
+      if (listExpectedValues(run.operation, nodeId).length === 0)
+        return (await writeNode({ ...deps, read }, run, clusterId, nodeId, change, ...observe)) === 'CHANGED';
+      const decide = (node: NodeObservation): NodeChange => {
+        const written = listWrittenValues(change);
+        // The write may have happened before a restart, and then the expected values no longer matter.
+        if (run.resumed && written.every(({ path, value }) => getNodeValue(node, path) === value))
+          return change;
+        // A graceful drain has paused its node.
+        const hasOwnRequest = requests
+          .list(clusterId, nodeId)
+          .some(
+            ({ operationId, availability }) =>
+              operationId === run.operation.id && availability === node.availability,
+          );
+        assertExpectedValues(run.operation, [node], hasOwnRequest ? ['availability'] : []);
+        return change;
       };
-      let writtenNode: SingleNodeRead | null = null;
-      let isChanged = true;
-      const isOutcomeUnknown = await run.step('update', nodeId, async (setDetail) => {
-        const command = toUpdateCommand(clusterId, nodeId, change);
-        const completion = await changeThroughManager(deps, run, clusterId, command, setDetail);
-        const { outcome, seen: afterwards } = completion;
-        isChanged = completion.outcome !== 'DONE' || completion.result?.changed !== false;
-        if (change.role === undefined && afterwards !== undefined)
-          writtenNode = await read.publishWrittenNode(clusterId, nodeId, afterwards);
-        return outcome === 'UNKNOWN';
-      });
-      await run.step('observe', nodeId, async (setDetail) => {
-        if (writtenNode && isApplied(writtenNode.node)) {
-          recordObserved(writtenNode.node, writtenNode.at);
-          return;
-        }
-        const startedMs = run.clock.monotonicMs();
-        let missing = false;
-        let last: NodeObservation | undefined;
-        const state = await waitFor(
-          run,
-          async () => {
-            const fresh = await read.fresh(clusterId).catch(ignoreFailure);
-            const node = fresh?.nodes.find(({ id }) => id === nodeId);
-            missing = fresh !== null && !node;
-            if (fresh && node && isApplied(node, fresh)) return fresh;
-            const failure = hooks.findFailure?.();
-            if (failure) throw failure;
-            last = node ?? last;
-            const reason = node && hooks.explainDelay?.(node, run.clock.monotonicMs() - startedMs);
-            if (reason) setDetail(reason);
-            return missing ? 'gone' : null;
-          },
-          { timeoutMs: observeTimeoutMs, intervalMs: 50 },
-        );
-        run.setUnknown(false);
-        if (state === 'gone')
-          throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, remedies.listNodes);
-        const timeoutFailure = state === null && last && hooks.explainTimeout?.(last);
-        if (timeoutFailure) throw timeoutFailure;
-        if (state === null)
-          throw isOutcomeUnknown
-            ? new Failure(
-                'OUTCOME_UNKNOWN',
-                'the engine did not answer, and the change did not appear',
-                'check the node, then decide',
-              )
-            : new Failure(
-                'NOT_OBSERVED',
-                'the engine accepted the change, but it did not appear in time',
-                'check the node: skep node ls',
-              );
-        if (hooks.describeResult) setDetail(hooks.describeResult(state));
-        recordObserved(
-          state.nodes.find(({ id }) => id === nodeId),
-          state.began,
-        );
-      });
-      return isChanged;
+      return applyToCurrent(run, clusterId, nodeId, decide, ...observe);
     },
   };
 };

@@ -11,10 +11,16 @@ import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
-import type { ObserveHooks } from './change.ts';
+import { assertExpectedValues } from './expected-values.ts';
 import type { NodeEffectDeps } from './node-effect.ts';
 import { predictNodeEffect, withRole } from './node-effect.ts';
-import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
+import {
+  conditionalNodesInputSchema,
+  inRequestOrder,
+  requireNodes,
+  resolveNodes,
+  toNamedNodeTargets,
+} from './plan.ts';
 import { sortForDemotion } from './role-rules.ts';
 import type { RoleDeps } from './roles.ts';
 import {
@@ -26,13 +32,14 @@ import {
   sortTargets,
 } from './roles.ts';
 import { isDemotionReachable, validateDemotion } from './validate-roles.ts';
+import type { ObserveHooks } from './write-node.ts';
 
 /** Managers retry a deferred demotion every five seconds (swarmkit manager/role_manager.go). */
 const demotionTimeoutMs = 45_000;
 /** A demotion takes 40 milliseconds (measured), so one that takes longer than this was deferred. */
 const deferredAfterMs = 2_000;
 
-export const demoteNodesMutation = defineMutation('demoteNodes', 'node:demote', nodesInputSchema);
+export const demoteNodesMutation = defineMutation('demoteNodes', 'node:demote', conditionalNodesInputSchema);
 
 export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
   defineAction({
@@ -45,6 +52,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
     validate: async ({ clusterId, nodeIds }, operation) => {
       const state = await deps.change.readForRoles(clusterId);
       const targets = requireNodes(state, nodeIds);
+      assertExpectedValues(operation, targets);
       const result = await validateDemotion(deps, clusterId, state.nodes, targets);
       predictUnchanged(operation, targets.filter(isWorker));
       const changed = targets.map((node) => withRole(node, 'WORKER'));
@@ -61,6 +69,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
         const state = await deps.change.readForChange(clusterId);
         const [node] = requireNodes(state, [target.id]);
         if (node && isWorker(node)) {
+          if (!run.resumed) assertExpectedValues(run.operation, [node]);
           reportAlreadyInRole(run, target, 'WORKER');
           run.observed(state.began);
           if (run.resumed) await finishDemotion(deps, run, clusterId, target.id, null);

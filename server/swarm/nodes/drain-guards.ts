@@ -97,6 +97,8 @@ export const createDrainGuards = ({
 
   return {
     hostsServer,
+    findOpen: (operationId: string | null): Operation | undefined =>
+      open().find(({ id }) => id === operationId),
     /**
      * Returns the ids of nodes that have left, or that other open operations are taking out of service or
      * just did.

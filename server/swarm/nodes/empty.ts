@@ -7,10 +7,9 @@ import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
-import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import { hasNotEnded, isActiveJobTask, isDelayed, type Task } from '../tasks/tasks.ts';
-import { setAvailability } from './availability.ts';
 import type { NodeUpdater } from './change.ts';
 import { findNodeReference } from './node-reference.ts';
 import { requireNode } from './plan.ts';
@@ -30,20 +29,6 @@ const pollIntervalMs = 500;
 /** A failure names at most this many tasks, but counts all of them. */
 const maxNamedTasks = 10;
 const jobsLeftDetail = 'only jobs are left, which Swarm lets run to their end';
-
-/** Restores the availability that the node had before the operation. After a cancellation, this is credited to who cancelled. */
-export const restoreAvailability = (
-  deps: EmptyDeps,
-  run: Run,
-  clusterId: string,
-  nodeId: string,
-  earlier: Availability,
-): Promise<void> =>
-  run.step('restore availability', nodeId, async () => {
-    const { cancellation, action } = run.operation;
-    const details = cancellation && { cause: cancellation, cancelledAction: action };
-    await setAvailability(deps, run, clusterId, nodeId, earlier, { details });
-  });
 
 /** Formats tasks with their services' names, if those can be read. */
 const formatTasks = async (

@@ -12,7 +12,7 @@ import { getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { findLostJoinAddress, getSwarmErrorRemedy } from '../clusters/health/swarm-errors.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { isAutolocked } from '../clusters/settings.ts';
-import type { ObserveHooks } from './change.ts';
+import type { ObserveHooks } from './write-node.ts';
 
 /** A promotion that takes longer gets an explanation. */
 export const slowPromotionMs = 5_000;

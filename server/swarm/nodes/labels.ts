@@ -1,21 +1,25 @@
-// The updateNodeLabels action sets and removes node labels, or replaces all but those of pins.
+// The updateNodeLabels action sets and removes node labels, or replaces those with a prefix or all but those of pins.
 // https://docs.docker.com/engine/swarm/manage-nodes/#add-or-remove-label-metadata
 
 import * as z from 'zod';
+import { formatNames } from '../../../shared/format-names.ts';
 import { isPinLabel } from '../../../shared/service-pins.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { noEffect } from '../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { writesTargetNodes } from '../../operations/writes.ts';
+import { withMessage } from '../../platform/finding.ts';
 import { protectsData } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import type { NodeUpdater } from './change.ts';
+import { assertExpectedValues } from './expected-values.ts';
 import { type CachedServices, isUnusedByConstraints, type LabelChange, withLabels } from './label-moves.ts';
 import { type NodeEffectDeps, predictNodeEffect } from './node-effect.ts';
-import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
+import { conditionalNodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
 
 /**
@@ -54,7 +58,7 @@ export const nodeLabelsInputSchema = labelsInputSchema.refine(
   pinLabelIssue,
 );
 
-const inputSchema = nodesInputSchema
+const inputSchema = conditionalNodesInputSchema
   .extend({
     set: nodeLabelsInputSchema,
     remove: z
@@ -66,6 +70,15 @@ const inputSchema = nodesInputSchema
       .transform((list) => [...new Set(list ?? [])])
       .refine((keys) => !keys.some(isPinLabel), pinLabelIssue),
     replace: optional(z.boolean(), false),
+    prefix: optional(labelKeySchema),
+  })
+  .refine(({ replace, prefix }) => replace || prefix === null, {
+    message: 'can only be used with replace',
+    path: ['prefix'],
+  })
+  .refine(({ set, prefix }) => set.every(({ key }) => key.startsWith(prefix ?? '')), {
+    message: 'must have only keys that start with the prefix',
+    path: ['set'],
   })
   .refine(({ set, remove, replace }) => replace || set.length + remove.length > 0, {
     message: 'must have labels to set or remove',
@@ -80,17 +93,25 @@ const inputSchema = nodesInputSchema
     path: ['remove'],
   });
 
+const maxNamedLabels = 100;
+
 /** `replaced` has the keys that `replace` removes from each node. Validation reads them. */
-type LabelsPlan = LabelChange & { replace?: boolean; replaced?: Record<string, string[]> };
+type LabelsPlan = LabelChange & { replace?: boolean; prefix?: string; replaced?: Record<string, string[]> };
 
 const getNodeChange = ({ set, remove, replaced }: LabelsPlan, nodeId: string): LabelChange => ({
   set,
   remove: replaced?.[nodeId] ?? remove,
 });
 
-const listReplacedKeys = ({ labels }: NodeObservation, { set }: LabelChange): string[] => {
+const listReplacedKeys = ({ labels }: NodeObservation, { set, prefix = '' }: LabelsPlan): string[] => {
   const kept = new Set(set.map(({ key }) => key));
-  return Object.keys(labels).filter((key) => !kept.has(key) && !isPinLabel(key));
+  return Object.keys(labels).filter((key) => key.startsWith(prefix) && !kept.has(key) && !isPinLabel(key));
+};
+
+const warnOfReplacedLabels = (node: NodeObservation, keys: readonly string[]): Warning[] => {
+  const labels = keys.toSorted().map((key) => (node.labels[key] ? `${key}=${node.labels[key]}` : key));
+  const title = `${node.hostname} would lose the ${keys.length === 1 ? 'label' : 'labels'} ${formatNames(labels, maxNamedLabels)}`;
+  return keys.length === 0 ? [] : [withMessage({ code: 'LABELS_REMOVED', target: node.id, title })];
 };
 
 export const hasLabels = (labels: Record<string, string>, { set, remove }: LabelChange): boolean =>
@@ -119,26 +140,33 @@ export const updateNodeLabelsAction = ({
     ...updateNodeLabelsMutation,
     traits: { stackAccess: 'none', outOfService: null, waitsForTasks: 'never' },
     namedTargets: toNamedNodeTargets,
-    resolve: async ({ set, remove, replace, ...nodes }, requester) =>
-      resolveNodes<LabelsPlan>(find, nodes, requester, { set, remove, ...(replace && { replace }) }),
+    resolve: async ({ set, remove, replace, prefix, ...nodes }, requester) =>
+      resolveNodes<LabelsPlan>(find, nodes, requester, {
+        set,
+        remove,
+        ...(replace && { replace }),
+        ...(prefix !== null && { prefix }),
+      }),
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     writes: writesTargetNodes,
     validate: async (plan, operation) => {
       const { clusterId, nodeIds, set, remove, replace } = plan;
       const { dryRun } = operation;
-      // Only the protection of a cluster can refuse the change, so a recent read is enough in other clusters.
-      const needsFreshRead = dryRun || replace || protectsData(deps.clusters.find(clusterId));
+      // Only expected values and the protection of a cluster can refuse the change. Otherwise a recent read is enough.
+      const needsFreshRead =
+        dryRun || replace || plan.expectedValues || protectsData(deps.clusters.find(clusterId));
       const state = await (needsFreshRead
         ? change.readForChange(clusterId)
         : change.readRecentForChange(clusterId));
       const nodes = requireNodes(state, nodeIds);
+      assertExpectedValues(operation, nodes);
       if (replace)
         plan.replaced = Object.fromEntries(nodes.map((node) => [node.id, listReplacedKeys(node, plan)]));
       predictUnchanged(
         operation,
         nodes.filter(({ id, labels }) => hasLabels(labels, getNodeChange(plan, id))),
       );
-      const warnings = nodes.flatMap((node) =>
+      const warnings: Warning[] = nodes.flatMap((node) =>
         remove
           .filter((key) => !Object.hasOwn(node.labels, key))
           .map((key) => ({
@@ -147,6 +175,8 @@ export const updateNodeLabelsAction = ({
             target: node.id,
           })),
       );
+      if (dryRun)
+        warnings.push(...nodes.flatMap((node) => warnOfReplacedLabels(node, plan.replaced?.[node.id] ?? [])));
       const relabelled = nodes.map((node) => withLabels(node, getNodeChange(plan, node.id)));
       const removed = [...new Set([...remove, ...Object.values(plan.replaced ?? {}).flat()])];
       if (!dryRun && isUnusedByConstraints(deps.state, clusterId, { set, remove: removed }))

@@ -10,6 +10,12 @@ import { remedies } from '../../platform/remedies.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
 import { isSuperseded } from '../clusters/superseded.ts';
+import {
+  type ExpectedValuesInput,
+  type ExpectedValuesPlan,
+  expectedValuesSchema,
+  resolveExpectedValues,
+} from './expected-values.ts';
 import type { FindNodes } from './reference.ts';
 
 export const maxNodesPerMutation = 1_000;
@@ -18,8 +24,12 @@ export const nodesInputSchema = z.object({
   nodes: z.array(referenceSchema).min(1, 'must name at least one node').max(maxNodesPerMutation),
   cluster: optional(referenceSchema),
 });
+/** For the mutations that can compare a node with what the caller expects. */
+export const conditionalNodesInputSchema = nodesInputSchema.extend({
+  expected: optional(expectedValuesSchema, []),
+});
 export type NodesInput = z.infer<typeof nodesInputSchema>;
-export type NodesPlan = { clusterId: string; nodeIds: string[] };
+export type NodesPlan = ExpectedValuesPlan & { clusterId: string; nodeIds: string[] };
 
 /** Returns the targets as the input names them, before they are resolved. */
 export const toNamedNodeTargets = ({ nodes }: { nodes: readonly string[] }) =>
@@ -28,16 +38,27 @@ export const toNamedNodeTargets = ({ nodes }: { nodes: readonly string[] }) =>
 /** @param locks returns the locks that are needed in addition to one per node. */
 export const resolveNodes = <Extra extends object>(
   find: FindNodes,
-  { nodes: refs, cluster }: NodesInput,
+  { nodes: refs, cluster, expected = [] }: NodesInput & { expected?: ExpectedValuesInput },
   requester: Requester,
   extra: Extra,
   locks: (clusterId: string) => readonly string[] = () => [],
   options: { isRemoval?: boolean } = {},
 ): ResolvedAction<NodesPlan & Extra> => {
   const found = find.all(refs, cluster, requester, options);
+  const nodeIds = found.nodes.map(({ id }) => id);
+  const expectedValues = resolveExpectedValues(
+    expected,
+    nodeIds,
+    (reference) => find.all([reference], found.cluster.id, requester).nodes[0]?.id,
+  );
   return {
     clusterId: found.cluster.id,
-    plan: { clusterId: found.cluster.id, nodeIds: found.nodes.map(({ id }) => id), ...extra },
+    plan: {
+      clusterId: found.cluster.id,
+      nodeIds,
+      ...(expectedValues.length > 0 && { expectedValues }),
+      ...extra,
+    },
     targets: found.nodes.map((node) => ({
       kind: 'NODE',
       id: node.id,

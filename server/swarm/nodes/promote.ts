@@ -10,9 +10,9 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { writesTargetNodes } from '../../operations/writes.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
-import type { ObserveHooks } from './change.ts';
 import { confirmWrites } from './confirm-writes.ts';
 import { warnAboutEphemeralManagers } from './ephemeral-managers.ts';
+import { assertExpectedValues } from './expected-values.ts';
 import {
   explainPromotionDelay,
   explainPromotionTimeout,
@@ -22,7 +22,13 @@ import {
 import { planPromotionOrder } from './join-addresses.ts';
 import type { NodeEffectDeps } from './node-effect.ts';
 import { predictNodeEffect, withRole } from './node-effect.ts';
-import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
+import {
+  conditionalNodesInputSchema,
+  inRequestOrder,
+  requireNodes,
+  resolveNodes,
+  toNamedNodeTargets,
+} from './plan.ts';
 import type { RoleDeps } from './roles.ts';
 import {
   describeQuorum,
@@ -34,6 +40,7 @@ import {
   sortTargets,
 } from './roles.ts';
 import { validatePromotion } from './validate-roles.ts';
+import type { ObserveHooks } from './write-node.ts';
 
 /**
  * A node whose engine has not finished its demotion takes about 32 seconds to become a manager again
@@ -41,7 +48,11 @@ import { validatePromotion } from './validate-roles.ts';
  */
 const promotionTimeoutMs = 75_000;
 
-export const promoteNodesMutation = defineMutation('promoteNodes', 'node:promote', nodesInputSchema);
+export const promoteNodesMutation = defineMutation(
+  'promoteNodes',
+  'node:promote',
+  conditionalNodesInputSchema,
+);
 
 export const promoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
   defineAction({
@@ -54,6 +65,7 @@ export const promoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
     validate: async ({ clusterId, nodeIds }, operation) => {
       const state = await deps.change.readForRoles(clusterId);
       const targets = requireNodes(state, nodeIds);
+      assertExpectedValues(operation, targets);
       const result = await validatePromotion(deps, state.nodes, targets);
       predictUnchanged(operation, targets.filter(isWorkingManager));
       const changed = targets.map((node) => withRole(node, 'MANAGER'));
@@ -88,6 +100,7 @@ export const ensureManager = async (
   const state = await deps.change.readForRoles(clusterId);
   const [node] = requireNodes(state, [nodeId]);
   if (node && isWorkingManager(node)) {
+    if (!run.resumed) assertExpectedValues(run.operation, [node]);
     run.observed(state.began);
     // After an earlier promotion, the managers can list the node before its own engine is a manager.
     if (deps.hosts.findByNode(nodeId)?.report?.swarm?.controlAvailable === false)

@@ -8,6 +8,7 @@ import './schema/queries.ts';
 import './schema/backlinks.ts';
 import './schema/events.ts';
 import './schema/changes.ts';
+import './schema/requests.ts';
 import './schema/find-machines.ts';
 import './schema/health.ts';
 import './schema/history.ts';

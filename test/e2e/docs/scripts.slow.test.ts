@@ -1,4 +1,5 @@
 // Runs docs/api/scripts.md, and the command of docs/nodes/maintenance.md. A test's command stands in for ssh and apt.
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -9,6 +10,7 @@ import { readShellBlocks } from '../../support/doc-commands.ts';
 import { listNodes } from '../../support/docker.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
 import { createPatchCommand, createReboots } from '../../support/patch-command.ts';
+import { createPerform } from '../../support/perform.ts';
 
 const readExample = (name: string): string =>
   readFileSync(new URL(`../../../docs/examples/${name}`, import.meta.url), 'utf8');
@@ -40,20 +42,31 @@ const startSwarm = async () => {
     return patched.sort();
   };
   const run = (line: string) => shell.paste(`SKEP_URL=$SKEP_SERVER ${line}`);
-  return { shell, run, command, patchNodes, readNodes, listDrained };
+  return { system, shell, run, command, patchNodes, readNodes, listDrained };
 };
 
 it('docs/api/scripts.md: skep api and labels.py', async () => {
-  const { shell, run, readNodes } = await startSwarm();
-  await checkConsoleExamples('docs/api/scripts.md', shell);
-  await prepare(shell, 'skep node update --label-add old=1 web-3');
+  const { system, shell, run, readNodes } = await startSwarm();
+  const { url, adminKey } = system.server;
+  const alice = await createPerform(url, adminKey)('createApiKey', { name: 'alice', role: 'OPERATOR' });
+  const drainAsAlice = async (): Promise<void> => {
+    await createPerform(url, alice.payload.key)('drainNodes', {
+      nodes: ['web-2'],
+      reason: 'bad RAM',
+    });
+  };
+  await checkConsoleExamples('docs/api/scripts.md', shell, {
+    before: { "skep api 'mutation { setNodeAvailability": drainAsAlice },
+  });
+  await prepare(shell, 'skep node label web-3 hw.old=1 team=shop');
   shell.save('labels.json', /\{ "web-2".* \}/.exec(readExample('labels.py'))?.[0] ?? '');
   expect(await run('python3 labels.py labels.json')).toEqual({
     code: 0,
-    output: 'added the label disk=ssd to web-2\nremoved the label old=1 from web-3\n',
+    output: 'added the label hw.disk=ssd to web-2\nremoved the label hw.old=1 from web-3\n',
   });
-  expect((await readNodes()).flatMap(({ Spec }) => Object.entries(Spec.Labels ?? {}))).toEqual([
-    ['disk', 'ssd'],
+  expect((await readNodes()).flatMap(({ Spec }) => Object.entries(Spec.Labels ?? {})).sort()).toEqual([
+    ['hw.disk', 'ssd'],
+    ['team', 'shop'],
   ]);
   expect(await run('python3 labels.py labels.json')).toEqual({ code: 0, output: '' });
   shell.save('labels.json', '{ "gone": {} }');

@@ -180,7 +180,7 @@ describe(`scripts, on ${enginesLabel}`, () => {
       (
         await lab.system.graphql(`{ nodes(filter: { health: [${health}] }) { edges { node { id } } } }`)
       ).nodes.edges.map(({ node }: any) => node.id);
-    await lab.setAvailability(2, 'drain');
+    await lab.perform('setNodeAvailability', { nodes: [lab.ids[2]], availability: 'DRAIN' });
     expect(await activate()).toEqual([]);
     await agent.stop();
     await host.powerOff();

@@ -1097,8 +1097,15 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'TASKS_RUNNING',
   ],
   leaveSwarm: ['TASKS_RUNNING'],
-  // nodes/drain.slow.test.ts, features/machines/replacement/, nodes/old-writers.slow.test.ts
-  setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA', 'TASKS_RUNNING'],
+  // nodes/drain.slow.test.ts, features/machines/replacement/, nodes/old-writers.slow.test.ts; the last is a
+  // warning in nodes/shared-nodes.slow.test.ts.
+  setNodeAvailability: [
+    'CONCURRENT_DRAIN',
+    'HOSTS_SKEP',
+    'LOCAL_DATA',
+    'TASKS_RUNNING',
+    'ENDS_OTHER_REQUEST',
+  ],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
   // Those of a graceful drain and of the wait for services: drain/graceful.slow.test.ts, maintenance/workload.long.test.ts.
   rollMaintenance: [

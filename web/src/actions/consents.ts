@@ -46,6 +46,11 @@ const defaultTexts: Record<Exclude<ConfirmationCode, 'MOVE_DOWNTIME'>, ConsentTe
     text: 'Stacks that are neither manual nor paused sync at once.',
     missing: 'Confirm the effect on the stacks.',
   },
+  ENDS_OTHER_REQUEST: {
+    label: 'End the other requests',
+    text: 'The node takes tasks again, although someone wanted it out of service.',
+    missing: 'Confirm that you end the other requests.',
+  },
   SERVICE_STOPS: {
     label: 'Let these services stop',
     text: 'They have no task until a node can run them.',

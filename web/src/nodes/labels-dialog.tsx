@@ -1,7 +1,7 @@
 // The dialog that edits the labels of one or more nodes in a single action.
 import '../style/form.css';
 import { useState } from 'react';
-import { UpdateNodeLabelsDocument } from '../../generated/documents.ts';
+import { type ExpectedNodeInput, UpdateNodeLabelsDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
@@ -19,6 +19,17 @@ const toLabelRows = (nodes: readonly NodeSummary[]): LabelRow[] => {
     const [value] = values;
     return { id, key, value: values.size === 1 && value !== undefined ? value : null, isNew: false };
   });
+};
+
+/** Only the edited keys are compared, so that a change of another label refuses nothing. */
+const listExpectedLabels = (nodes: readonly NodeSummary[], keys: readonly string[]): ExpectedNodeInput[] => {
+  const entries = nodes.map(({ id, labels }) => ({
+    node: id,
+    labels: keys.map((key) => ({ key, value: labels.find((label) => label.key === key)?.value ?? null })),
+  }));
+  const [first] = entries;
+  const isUniform = new Set(entries.map(({ labels }) => JSON.stringify(labels))).size === 1;
+  return first && isUniform ? [{ labels: first.labels }] : entries;
 };
 
 /** Accepts Docker's `disk=ssd` in the first field of a new row. */
@@ -44,10 +55,11 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]
   const remove = initialRows
     .map(({ key }) => key)
     .filter((key) => !filledRows.some((row) => row.key.trim() === key));
+  const expected = listExpectedLabels(nodes, [...set.map(({ key }) => key), ...remove]);
   const action = createAction(
     useRequest(),
     UpdateNodeLabelsDocument,
-    { nodes: nodes.map(({ id }) => id), cluster: nodes[0]?.cluster.id ?? null, set, remove },
+    { nodes: nodes.map(({ id }) => id), cluster: nodes[0]?.cluster.id ?? null, set, remove, expected },
     {
       title: 'Change labels',
       subject: `of ${formatNodeNames(nodes)}`,

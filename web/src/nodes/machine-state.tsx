@@ -1,11 +1,12 @@
 // The state of a machine in the header of its page, with who drained or paused it and why.
+
 import type { ReactNode } from 'react';
 import { describeNodeChange } from '../../../shared/node-change-verbs.ts';
-import { withoutParentId } from '../../../shared/step-reason.ts';
-import { NodeLastChangesDocument, OngoingOutageDocument } from '../../generated/documents.ts';
+import { OngoingOutageDocument } from '../../generated/documents.ts';
 import { ObservedState } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
+import { useAvailabilityRequests } from './availability-requests.tsx';
 import { type Machine, showsAvailability } from './machine.ts';
 import type { NodeDetails } from './machine-facts.tsx';
 
@@ -24,8 +25,7 @@ export const MachineState = ({
 }): ReactNode => {
   const { id, node } = machine;
   const [stateName, stateText] = machine.state;
-  const pause = availability === 'ACTIVE';
-  const { data } = useLiveQuery(NodeLastChangesDocument, { id }, { topics: ['node'], onlyIds: [id], pause });
+  const requests = useAvailabilityRequests(id, availability);
   const isDown = node?.health.state === 'DOWN';
   // No event reports an outage itself.
   const { data: outageData } = useLiveQuery(
@@ -34,13 +34,12 @@ export const MachineState = ({
     { topics: ['node'], onlyIds: [id], pollSeconds: 10, pause: !isDown },
   );
   const startedAt = (isDown && outageData?.outages.edges[0]?.node.startedAt) || since;
-  const lastChange = data?.node?.lastAvailabilityChange;
-  // The two queries reload separately, so the change can be that of the previous availability.
-  const change = !pause && lastChange?.new === availability ? lastChange : null;
-  const ownReason = withoutParentId(change?.reason ?? null);
-  const reason = ownReason && (
+  // The two queries reload separately, so the requests can be those of the previous availability.
+  const request = requests.find((other) => other.availability === availability);
+  const change = request && { new: availability, actor: request.actor };
+  const reason = request?.reason && (
     <>
-      : <q className="long">{ownReason}</q>
+      : <q className="long">{request.reason}</q>
     </>
   );
   if (change && node?.availability === availability && showsAvailability(machine))

@@ -14,6 +14,7 @@ import { NodeMaintenanceDialog } from '../maintenance/node-dialog.tsx';
 import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Checkbox, TextField } from '../ui/field.tsx';
+import type { FindingStep } from '../ui/finding.ts';
 import { createNodeAction, formatNodeNames, type NodeActionName } from './node-actions.ts';
 import type { NodeSummary } from './state.ts';
 
@@ -73,6 +74,17 @@ export const NodeActionDialog = ({
         button: `Promote ${candidate.hostname}`,
         replaces: ({ mutation }) => mutation?.name === 'promoteNodes',
         onChoose: switchTo('promote', [candidate]),
+      };
+    const isWithdrawal = ({ mutation }: FindingStep): boolean =>
+      (mutation?.input as { withdraw?: boolean } | undefined)?.withdraw === true;
+    if (name === 'activate' && warnings.some(({ nextSteps }) => nextSteps.some(isWithdrawal)))
+      return {
+        title: 'Only done with your own work?',
+        text: 'The other requests then stay.',
+        button: 'Withdraw my request',
+        isPreferred: true,
+        replaces: isWithdrawal,
+        onChoose: switchTo('withdraw', nodes),
       };
     const canKeepData = listFindings({ guards, warnings }).some(
       ({ code, nextSteps }) =>
@@ -163,7 +175,7 @@ export const NodeActionDialog = ({
     <ActionDialog
       action={createNodeAction(name, { request, nodes, options })}
       getAlternative={name === 'decommission' ? dataChoice.getAlternative : getAlternative}
-      consentTexts={name === 'activate' ? undefined : consentTexts}
+      consentTexts={name === 'activate' || name === 'withdraw' ? undefined : consentTexts}
       renderObstacle={dataChoice.renderObstacle}
       options={hasDeadline ? drainOptions : undefined}
       isComplete={isValid}

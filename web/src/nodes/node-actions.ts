@@ -16,6 +16,7 @@ import type { NodeSummary } from './state.ts';
 
 export type NodeActionName =
   | 'activate'
+  | 'withdraw'
   | 'pause'
   | 'drain'
   | 'promote'
@@ -39,6 +40,7 @@ export const nodeActions: Readonly<
   Record<NodeActionName, { title: string; text: string; permission: Permission; isRisky?: boolean }>
 > = {
   activate: { title: 'Activate', text: 'Takes new tasks again', permission: 'node:availability' },
+  withdraw: { title: 'Withdraw', text: 'Ends only your drain or pause', permission: 'node:availability' },
   pause: { title: 'Pause', text: 'Takes no new tasks; those it has run on', permission: 'node:availability' },
   drain: { title: 'Drain', text: 'Moves its tasks away', permission: 'node:availability' },
   promote: { title: 'Promote', text: 'Becomes a manager and votes', permission: 'node:promote' },
@@ -87,6 +89,10 @@ const descriptions: Readonly<Record<NodeActionName, readonly [one: string, many:
     'It takes new tasks again. Running tasks are not moved back.',
     'They take new tasks again. Running tasks are not moved back.',
   ],
+  withdraw: [
+    'It takes new tasks again, unless someone else wants it drained or paused.',
+    'They take new tasks again, unless someone else wants them drained or paused.',
+  ],
   pause: [
     'It gets no new tasks. Its tasks keep running.',
     'They get no new tasks. Their tasks keep running.',
@@ -126,15 +132,24 @@ export const createNodeAction = (
   const isSingleNode = nodes.length === 1;
   const details = {
     title,
-    subject: formatNodeNames(nodes),
+    subject: `${name === 'withdraw' ? 'your request for ' : ''}${formatNodeNames(nodes)}`,
     meaning: descriptions[name][isSingleNode ? 0 : 1],
     // The dry run decides whether a decommission is risky.
     isRisky: name === 'remove' || options.force === true,
     confirm: isRisky ? (isSingleNode ? (firstNode?.hostname ?? null) : plural(nodes.length, 'node')) : null,
   };
-  if (name === 'activate' || name === 'pause') {
-    const availability = name === 'pause' ? 'PAUSE' : 'ACTIVE';
-    return createAction(request, SetNodeAvailabilityDocument, { ...input, availability } as const, details);
+  if (name === 'decommission' || name === 'remove')
+    return createAction(request, documents[name], input, details);
+  // The server refuses the change if a node is no longer as the page showed it.
+  const expected = nodes.map(({ id, role, availability }) =>
+    name === 'promote' || name === 'demote' ? { node: id, role } : { node: id, availability },
+  );
+  if (name === 'activate' || name === 'withdraw' || name === 'pause') {
+    const change = {
+      availability: name === 'pause' ? 'PAUSE' : 'ACTIVE',
+      withdraw: name === 'withdraw',
+    } as const;
+    return createAction(request, SetNodeAvailabilityDocument, { ...input, ...change, expected }, details);
   }
-  return createAction(request, documents[name], input, details);
+  return createAction(request, documents[name], { ...input, expected }, details);
 };

@@ -27,6 +27,7 @@ import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
+import { AvailabilityRequestsSection } from './availability-requests.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
 import { type Machine, nodesBreadcrumbs, toHostMachine, toNodeMachine } from './machine.ts';
 import {
@@ -167,6 +168,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           {host?.status === 'CONNECTED' && <DiskUsage hostId={host.id} />}
         </div>
         <aside>
+          {node && <AvailabilityRequestsSection node={node} />}
           {node && <LabelsSection node={node} />}
           {node && <MachineSection node={node} host={host} />}
           {host && <AgentSection host={host} />}

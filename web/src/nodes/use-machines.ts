@@ -46,13 +46,10 @@ export const useMachines = (
       const nodeId = host.node?.id ?? host.swarm?.nodeId;
       if (nodeId) hostsByNode.set(nodeId, [...(hostsByNode.get(nodeId) ?? []), host]);
     }
-    const changes = new Map(
-      reasonData?.nodes.edges.map(({ node }) => [node.id, node.lastAvailabilityChange]),
-    );
+    const requests = new Map(reasonData?.nodes.edges.map(({ node }) => [node.id, node.availabilityRequests]));
     const members = (nodes ?? []).flatMap((node): MachineRow[] => {
-      const change = changes.get(node.id);
       const reason =
-        node.availability !== 'ACTIVE' && change?.new === node.availability ? change.reason : null;
+        requests.get(node.id)?.find(({ availability }) => availability === node.availability)?.reason ?? null;
       const [machine, ...copies] = toNodeMachines(node, hostsByNode.get(node.id) ?? []);
       return [{ ...machine, reason, runningTaskCount: node.runningTaskCount }, ...copies];
     });

@@ -3,6 +3,7 @@
 import { isPinLabel } from '../../../../shared/service-pins.ts';
 import type { MutationRequest } from '../../../operations/mutation.ts';
 import type { Availability, NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
+import { getNodeValue } from '../../../swarm/nodes/expected-values.ts';
 import type { ChangedObject } from './changed-objects.ts';
 import {
   compareWithChange,
@@ -11,13 +12,6 @@ import {
   type UndoStep,
   type UndoSteps,
 } from './undo-steps.ts';
-
-const getNodeValue = (node: NodeObservation, path: string): unknown => {
-  if (path === 'role') return node.role;
-  if (path === 'availability') return node.availability;
-  const key = path.replace(/^labels\./, '');
-  return Object.hasOwn(node.labels, key) ? node.labels[key] : null;
-};
 
 const formatLabel = (key: string, value: unknown): string =>
   value === '' ? `the label ${key}` : `the label ${key}=${value}`;

@@ -12,9 +12,9 @@ import { catchFailure, extendFailure, Failure, toFailureInfo } from '../../../pl
 import { removeAffinities } from '../../../swarm/drain/affinities.ts';
 import type { DataMover } from '../../../swarm/drain/data-mover.ts';
 import type { DrainDeps } from '../../../swarm/drain/drain-plan.ts';
-import { setAvailability } from '../../../swarm/nodes/availability.ts';
-import { restoreAvailability } from '../../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../../swarm/nodes/plan.ts';
+import { setAvailability } from '../../../swarm/nodes/requests.ts';
+import { restoreAvailability } from '../../../swarm/nodes/restore-availability.ts';
 import { retryRead } from '../../../swarm/services/temporary/remove-temporary.ts';
 import { addTemporary } from '../../../swarm/services/temporary/write-temporary.ts';
 import { type PlannedMove, sumBytes, toMoveInput } from '../../storage/move/plan.ts';
@@ -36,7 +36,7 @@ const listNames = (moves: readonly PlannedMove[]): string =>
 const withAvailabilityLock = async (
   run: Run,
   clusterId: string,
-  work: () => Promise<void>,
+  work: () => Promise<unknown>,
 ): Promise<void> => {
   const release = await run.acquireLocks([`availability:${clusterId}`], lockTimeoutMs);
   await work().finally(release);
@@ -58,10 +58,8 @@ const pauseNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<v
       for (const { id: serviceId } of waiting)
         await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
       if (run.cancel.aborted) return;
-      await withAvailabilityLock(
-        run,
-        clusterId,
-        async () => void (await setAvailability(deps, run, clusterId, nodeId, 'PAUSE')),
+      await withAvailabilityLock(run, clusterId, () =>
+        setAvailability(deps, run, clusterId, nodeId, 'PAUSE'),
       );
     });
 };
@@ -109,10 +107,10 @@ const runMove = async (run: Run, moves: readonly PlannedMove[], move: PlannedMov
 const restoreNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<string> => {
   const { clusterId, nodeIds, earlier, dataMoves = [] } = plan;
   const { nodes } = await retryRead(run, () => deps.change.readForChange(clusterId));
-  for (const { id, availability } of nodes.filter((node) => nodeIds.includes(node.id))) {
-    if (availability === 'PAUSE' && earlier[id] === 'ACTIVE')
+  for (const { id, hostname, availability } of nodes.filter((node) => nodeIds.includes(node.id))) {
+    if (availability !== 'ACTIVE' && earlier[id] === 'ACTIVE')
       await withAvailabilityLock(run, clusterId, () =>
-        restoreAvailability(deps, run, clusterId, id, 'ACTIVE'),
+        restoreAvailability(deps, run, { clusterId, id, hostname, earlier: 'ACTIVE' }),
       );
     await removeAffinities(deps, run, plan, { nodeId: id, includesOtherNodes: false });
   }

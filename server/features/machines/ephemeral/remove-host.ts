@@ -20,8 +20,8 @@ import type { GracefulDeps, GracefulPlan } from '../../../swarm/drain/graceful.t
 import type { MembershipDeps } from '../../../swarm/membership/deps.ts';
 import { leaveHost } from '../../../swarm/membership/leave/send-leave.ts';
 import { removeNode } from '../../../swarm/membership/remove.ts';
-import { restoreAvailability } from '../../../swarm/nodes/empty.ts';
 import { previewDrain } from '../../../swarm/nodes/preview.ts';
+import { restoreAvailability } from '../../../swarm/nodes/restore-availability.ts';
 import { hasLeftSwarm, hasVanished } from './absence.ts';
 import { type BlockerDeps, createBlockerFinder } from './blockers.ts';
 import { evacuateNode } from './evacuate.ts';
@@ -87,8 +87,7 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
     const refusal =
       !leave && current?.status.state === 'READY' ? hostIsBack(host) : findRefusal(host, current);
     if (refusal || run.cancel.aborted) {
-      if (leave && earlier && current && current.availability !== earlier)
-        await restoreAvailability(deps, run, clusterId, node.id, earlier);
+      if (leave && earlier && current) await restoreAvailability(deps, run, { ...node, clusterId, earlier });
       await abandonRemoval(hostId);
       if (refusal) throw refusal;
       return false;

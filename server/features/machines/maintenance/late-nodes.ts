@@ -6,8 +6,8 @@ import type { Run } from '../../../operations/action.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
-import { setAvailability } from '../../../swarm/nodes/availability.ts';
 import { findNodeReference } from '../../../swarm/nodes/node-reference.ts';
+import { setAvailability, withdrawRequests } from '../../../swarm/nodes/requests.ts';
 import { hasNotEnded, isEnding } from '../../../swarm/tasks/tasks.ts';
 import { listHomeNodeIds } from './data-homes.ts';
 import type { MaintenanceDeps } from './deps.ts';
@@ -31,10 +31,10 @@ const createLateNodeGuard = (
   const listPaused = (): NodeObservation[] => (work.lateNodeIds ?? []).flatMap((id) => findNode(id) ?? []);
 
   /** A node can be late several times, and each write needs its own step. */
-  const write = async (id: string, availability: 'ACTIVE' | 'PAUSE'): Promise<void> => {
+  const writePause = async (id: string): Promise<void> => {
     work.lateNodeWrites = (work.lateNodeWrites ?? 0) + 1;
     await run.persist();
-    await setAvailability(deps, run, clusterId, id, availability, {
+    await setAvailability(deps, run, clusterId, id, 'PAUSE', {
       stepKey: `${managerId}-${work.lateNodeWrites}`,
     });
   };
@@ -51,7 +51,7 @@ const createLateNodeGuard = (
     work.lateNodeIds = [...new Set([...(work.lateNodeIds ?? []), id])];
     await run.step('pause late node', id, async (updateStep) => {
       updateStep(`${hostname} starts no task until its old ones have ended`);
-      await write(id, 'PAUSE');
+      await writePause(id);
     });
   };
 
@@ -61,7 +61,7 @@ const createLateNodeGuard = (
       if (node.status.state !== 'READY') return;
       const tasks = await deps.workload.ofNode(clusterId, id);
       if (tasks.some((task) => hasNotEnded(task) && isEnding(task))) return;
-      await run.step('activate late node', id, () => write(id, 'ACTIVE'));
+      await run.step('activate late node', id, () => withdrawRequests(deps, run, clusterId, id));
     }
     work.lateNodeIds = (work.lateNodeIds ?? []).filter((other) => other !== id);
     await run.persist();

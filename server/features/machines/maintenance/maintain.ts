@@ -10,9 +10,9 @@ import { skep } from '../../../platform/steps/skep.ts';
 import { removeAffinities } from '../../../swarm/drain/affinities.ts';
 import { readBaseline, recordBaseline } from '../../../swarm/drain/baseline.ts';
 import { planAndKeepData, startDrain } from '../../../swarm/drain/graceful.ts';
-import { revertDrain } from '../../../swarm/drain/revert-drain.ts';
-import { awaitEmpty, restoreAvailability } from '../../../swarm/nodes/empty.ts';
+import { awaitEmpty } from '../../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../../swarm/nodes/plan.ts';
+import { restoreAvailability } from '../../../swarm/nodes/restore-availability.ts';
 import { retryRead } from '../../../swarm/services/temporary/remove-temporary.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
 import { recordNetwork, waitForPaths, waitForTables } from './await-network.ts';
@@ -134,10 +134,10 @@ export const maintainNode = async (
     work.phase = phase;
     await run.persist();
   };
+  const restore = () =>
+    restoreAvailability(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier: work.earlier });
   const revert = async (): Promise<string> =>
-    work.skipsDrain
-      ? `${target.name} was not drained`
-      : revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier: work.earlier });
+    work.skipsDrain ? `${target.name} was not drained` : (await restore()).description;
   const skipAsCancelled = (state: string): void => skipTarget(target, `cancelled; ${state}`);
 
   /** @returns false if cancelled. */
@@ -160,11 +160,13 @@ export const maintainNode = async (
 
   const restoreWorkload = async (): Promise<void> => {
     if (work.phase === 'ACTIVATE') {
-      if (work.earlier === 'DRAIN') run.skip('activate', nodeId, `${target.name} was already in drain`);
-      else if (!work.skipsDrain)
-        await run.step('activate', nodeId, () =>
-          restoreAvailability(deps, run, clusterId, nodeId, work.earlier),
-        );
+      if (work.earlier === 'DRAIN') {
+        run.skip('activate', nodeId, `${target.name} was already in drain`);
+        await restore();
+      } else if (!work.skipsDrain) {
+        // If someone has drained the node meanwhile, the later phases must not wait for its tasks or send it traffic.
+        work.earlier = (await run.step('activate', nodeId, restore)).availability;
+      }
       if (getExpectedServices(deps, plan, nodeId, work).length === 0 && !work.network) return;
       work.activatedAt = deps.clock.now().toISOString();
       await enterPhase('WORKLOAD');

@@ -11,7 +11,6 @@ import type { ApprovalStore } from '../../../swarm/approvals/store.ts';
 import { getClusterState, protectsData } from '../../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { isListedMissing } from '../../../swarm/clusters/health/diagnose-node.ts';
-import type { NodeChangeHistory } from '../../../swarm/nodes/change-history.ts';
 import type { Outages } from '../../../swarm/outages/open.ts';
 import type { NetworkWatcher } from '../../../swarm/overlay/watch.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
@@ -56,7 +55,7 @@ import { createFlappingDetector } from './detect-flapping.ts';
 import { detectHostProblems } from './detect-hosts.ts';
 import { detectJoinLineProblems, type JoinLineSources } from './detect-join-lines.ts';
 import { addJoinFindings } from './detect-joins.ts';
-import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
+import { detectDrainedNodes, detectTemporaryChanges } from './detect-leftovers.ts';
 import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
@@ -116,7 +115,6 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   overlaps: OverlapStore;
   automaticPins: AutomaticPinState;
   registries: UnpinnedDeps['registries'];
-  nodeChanges: NodeChangeHistory;
   diagnoseDisk: DiagnoseDisk;
   getServerCertificate: GetServerCertificate;
   /** How long a lost connection is tolerated. */
@@ -143,7 +141,6 @@ export const createFindingCollector = (
   let auditUnavailableSince: Date | null = null;
   const risks = createRiskDetector({ state, clock, log, wake });
   const network = createNetworkDetector(sources);
-  const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
   const detectFlapping = createFlappingDetector(connectionGraceMs, published, clock.now(), hosts);
   const detectAgentlessCopies = createAgentlessCopyDetector(hosts);
   const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, state, wake, clock, log });
@@ -254,7 +251,7 @@ export const createFindingCollector = (
       for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
         findings.push(...detectAnonymousData(sources, cluster, id, records));
       findings.push(
-        ...(await detectDrainedNodes(cluster, operations)),
+        ...detectDrainedNodes(cluster, operations),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), operations),
         ...detectPinProblems(sources, cluster, operations, now),
         ...detectPinHoldProblems(sources, cluster),

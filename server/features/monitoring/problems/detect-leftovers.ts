@@ -11,15 +11,13 @@ import {
   toConstraint,
   toTemporaryLabel,
 } from '../../../../shared/temporary-changes.ts';
+import type { AvailabilityRequest } from '../../../hosts/host.ts';
 import type { Operation } from '../../../operations/operation.ts';
-import { ignoreFailure } from '../../../platform/failure.ts';
 import { mutationStep, nextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { keepsData } from '../../../swarm/drain/affinities.ts';
-import type { NodeChangeEntry, NodeChangeHistory } from '../../../swarm/nodes/change-history.ts';
-import { toNodeView } from '../../../swarm/nodes/node.ts';
 import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import { toConfinementParts } from '../../../swarm/services/temporary/temporary-spec-parts.ts';
@@ -33,39 +31,35 @@ const leftoverGraceMs = 20_000;
 const activateStep = (text: string, cluster: Cluster, node: NodeObservation) =>
   mutationStep(text, skep.activateNode(toNodeReference(node, cluster.nodes), node.id), cluster.id);
 
-const describeDrain = (change: NodeChangeEntry | null): string => {
-  if (!change) return 'it takes no tasks. Skep did not see who drained it';
-  return `${describeNodeChange({ ...change, new: 'DRAIN' })} at ${formatTime(change.at)}${change.reason ? `: ${change.reason}` : ''}`;
-};
+const describeRequest = ({ availability, actor, at, reason }: AvailabilityRequest): string =>
+  `${describeNodeChange({ new: availability, actor })} at ${formatTime(new Date(at))}${reason ? `: ${reason}` : ''}`;
 
-/** Returns a detector that reads each node's history once per version of the node. */
-export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
-  const lastChanges = new WeakMap<NodeObservation, NodeChangeEntry | null>();
-  return async (cluster: Cluster, openOperations: readonly Operation[]): Promise<DetectedProblem[]> => {
-    const busyIds = new Set(openOperations.flatMap(({ targets }) => targets.map(({ id }) => id)));
-    const findings: DetectedProblem[] = [];
-    for (const node of cluster.nodes.values()) {
-      if (node.availability !== 'DRAIN' || node.status.state !== 'READY' || busyIds.has(node.id)) continue;
-      if (!lastChanges.has(node))
-        lastChanges.set(
-          node,
-          await nodeChanges.findLast(toNodeView(cluster, node), 'AVAILABILITY').catch(ignoreFailure),
-        );
-      const change = lastChanges.get(node) ?? null;
-      findings.push({
+export const detectDrainedNodes = (
+  cluster: Cluster,
+  openOperations: readonly Operation[],
+): DetectedProblem[] => {
+  const busyIds = new Set(openOperations.flatMap(({ targets }) => targets.map(({ id }) => id)));
+  return [...cluster.nodes.values()]
+    .filter(
+      ({ id, availability, status }) =>
+        availability === 'DRAIN' && status.state === 'READY' && !busyIds.has(id),
+    )
+    .map((node) => {
+      const { id, hostname, requests = [] } = node;
+      const firstDrain = requests.find(({ availability }) => availability === 'DRAIN');
+      return {
         kind: 'NODE_DRAINED',
         severity: 'NOTE',
         clusterId: cluster.id,
-        subject: { kind: 'NODE', id: node.id, name: node.hostname },
-        what: `${node.hostname} is still drained`,
-        since: change?.at ?? null,
-        cause: describeDrain(change),
+        subject: { kind: 'NODE', id, name: hostname },
+        what: `${hostname} is still drained`,
+        since: firstDrain ? new Date(firstDrain.at) : null,
+        cause:
+          requests.map(describeRequest).join('; ') || 'it takes no tasks. Skep did not see who drained it',
         next: activateStep('Let it take tasks again', cluster, node),
         graceMs: drainedGraceMs,
-      });
-    }
-    return findings;
-  };
+      };
+    });
 };
 
 const describeConfinement = (

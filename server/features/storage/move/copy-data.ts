@@ -12,7 +12,7 @@ import { confirmSource, hasRunSinceStop, isReplaced, toStartKey } from './confir
 import type { MoveDeps } from './deps.ts';
 import type { MoveNode } from './plan.ts';
 import { createCopyReporter } from './progress.ts';
-import { assertQuiesced, findUndoneStop, setPaused, stopServices } from './quiesce.ts';
+import { assertQuiesced, findUndoneStop, pauseNode, stopServices } from './quiesce.ts';
 import type { MoveRecord } from './store.ts';
 import { copyVolume } from './transfer/copy-volume.ts';
 import { digestVolume } from './transfer/digest-volume.ts';
@@ -216,7 +216,7 @@ export const copyData = async (deps: MoveDeps, run: Run, signal: AbortSignal): P
     await run.step('stop', null, () => stopServices(deps, run, move));
     await failpoint('move.stopped');
     signal.throwIfAborted();
-    for (const node of [target, source]) await setPaused(deps, run, clusterId, node, true);
+    for (const node of [target, source]) await pauseNode(deps, run, clusterId, node);
     await deps.moves.update(operationId, { isStopped: true });
   }
   await failpoint('move.paused');

@@ -14,7 +14,7 @@ import {
 import type { Run } from '../../../operations/action.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
-import { setAvailability } from '../../../swarm/nodes/availability.ts';
+import { setAvailability, withdrawRequests } from '../../../swarm/nodes/requests.ts';
 import { classifyStoredSpec } from '../../../swarm/services/approved-access.ts';
 import { pickPinParts, toPinAccessRequest } from '../../../swarm/services/data/pins/write-spec.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
@@ -96,19 +96,32 @@ export const stopServices = async (deps: MoveDeps, run: Run, move: MoveRecord): 
 };
 
 /** Changes only a node that was active before the move, and leaves a drain by someone else alone. */
-export const setPaused = async (
+export const pauseNode = async (
   deps: MoveDeps,
   run: Run,
   clusterId: string,
   { nodeId, availability }: MoveNode,
-  isPaused: boolean,
 ): Promise<void> => {
   if (availability !== 'ACTIVE') return;
-  const [from, to] = isPaused ? (['ACTIVE', 'PAUSE'] as const) : (['PAUSE', 'ACTIVE'] as const);
   const { nodes } = await retryRead(run, () => deps.change.readForChange(clusterId));
-  if (nodes.find(({ id }) => id === nodeId)?.availability !== from) return;
+  if (nodes.find(({ id }) => id === nodeId)?.availability !== 'ACTIVE') return;
   // A read decides whether a write is needed, so a resumed operation never looks for this command.
-  await setAvailability(deps, run, clusterId, nodeId, to, { stepKey: randomUUID() });
+  await setAvailability(deps, run, clusterId, nodeId, 'PAUSE', { stepKey: randomUUID() });
+};
+
+/** A later operation may end the pause of a move. The node stays drained or paused if someone else wants that. */
+export const unpauseNode = async (
+  deps: MoveDeps,
+  run: Run,
+  { clusterId, operationId }: MoveRecord,
+  { nodeId, availability }: MoveNode,
+): Promise<void> => {
+  if (availability !== 'ACTIVE') return;
+  const { nodes } = await retryRead(run, () => deps.change.readForChange(clusterId));
+  if ((nodes.find(({ id }) => id === nodeId)?.availability ?? 'ACTIVE') === 'ACTIVE') return;
+  await withdrawRequests(deps, run, clusterId, nodeId, {
+    isOwn: (request) => request.operationId === operationId,
+  });
 };
 
 /** Returns what another client has undone, or null if no task can start on the source or the target. */

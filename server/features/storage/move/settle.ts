@@ -29,7 +29,7 @@ import type { MoveDeps } from './deps.ts';
 import { removeConstraints } from './host-constraints.ts';
 import { keepStoppedIfLost, recordLostCopies } from './lost-volumes.ts';
 import type { MovedService, MoveNode } from './plan.ts';
-import { readMovedService, setPaused, toSourceAffinity, writeMoveParts } from './quiesce.ts';
+import { readMovedService, toSourceAffinity, unpauseNode, writeMoveParts } from './quiesce.ts';
 import { releaseHolders } from './release-holders.ts';
 import { readIdleServices } from './source-writes.ts';
 import { hasPartialCopy, type MovePart, type MoveRecord } from './store.ts';
@@ -54,7 +54,7 @@ const isPending = ({ moves }: MoveDeps, { operationId }: MoveRecord, part: MoveP
 
 const restoreNode = async (deps: MoveDeps, run: Run, move: MoveRecord, part: MovePart): Promise<void> => {
   if (!isPending(deps, move, part)) return;
-  await setPaused(deps, run, move.clusterId, part === 'SOURCE' ? move.source : move.target, false);
+  await unpauseNode(deps, run, move, part === 'SOURCE' ? move.source : move.target);
   await markDone(deps, move, part);
 };
 

@@ -2,6 +2,7 @@
 
 import { getHostNodeId } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
+import { toRequest } from '../availability-requests.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
 import { hasLaterRead, isFormerManager, isUnfinishedJoin } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -43,7 +44,7 @@ export type ApplyReadDeps = Pick<ClusterDeps, 'hosts' | 'audit' | 'clock'> & {
 };
 
 /** The steps of `applyRead` change `nodes` in place. */
-type ListUpdate = ClusterUpdate & { nodes: Map<string, ObservedNode>; attribution: Attribution };
+type ListUpdate = ClusterUpdate & { attribution: Attribution };
 
 const epoch = new Date(0);
 /** A change that was recovered after a gap is already in the history and the audit log. */
@@ -137,7 +138,13 @@ const explainLateJoin = async (
     : await findLineJoin(tx.$sql, hosts, { id: before.id, nodes }, node);
   if (!expected && !byInstallCommand?.isFinal && attributor.mayBelongToJoin(node.id, attribution)) return;
   const join = expected ?? byInstallCommand;
-  nodes.set(node.id, { ...node, unexplained: false });
+  // Until now, the availability that the node joined with has counted as a request from outside Skep.
+  const requests = node.requests?.map((request, index) =>
+    join && index === 0 && request.operationId === null
+      ? toRequest(join.cause, request.availability, new Date(request.at))
+      : request,
+  );
+  nodes.set(node.id, { ...node, unexplained: false, ...(requests && { requests }) });
   recordLateJoin(tx.$sql, deps, { clusterId: before.id, node, at: clock.now() }, join);
   if (!join)
     await auditExternalChange(deps, update, 'nodeAdded', {

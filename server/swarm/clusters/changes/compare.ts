@@ -22,6 +22,7 @@ const toComparable = ({
   downSince: _____,
   hostId: ______,
   health: _______,
+  requests: ________,
   ...node
 }: ObservedNode) => node;
 
@@ -65,6 +66,7 @@ const mergeObservation = (
     hostId: before?.hostId ?? null,
     health: before?.health ?? getInitialHealth(observed),
     ...(before?.faults && { faults: before.faults }),
+    ...(before?.requests && { requests: before.requests }),
   };
 };
 

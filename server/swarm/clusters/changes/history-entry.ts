@@ -22,7 +22,7 @@ export type Cause = {
 };
 
 /** The settings of a node that joins. The audit log of an earlier version may not have them. */
-export type JoinSettings = Partial<Omit<NodeSettings, 'hostname'>>;
+export type JoinSettings = Partial<Omit<NodeSettings, 'hostname' | 'requests'>>;
 
 export type EntryDetails = JoinSettings & {
   /** The node was already a member when Skep first read its cluster, and has the settings of that time. */
@@ -36,6 +36,8 @@ export type EntryDetails = JoinSettings & {
   cancelledAction?: string;
   /** The fingerprint of the token of a join, if it is known. It is stored only in the column `labelKey`. */
   tokenFingerprint?: string | undefined;
+  /** The node takes the availability of other requests, so the change is no request of its actor. */
+  isWithdrawal?: true;
 };
 
 export type NewEntry = {

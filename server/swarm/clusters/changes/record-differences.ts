@@ -4,6 +4,7 @@ import { externalActor, systemActor } from '../../../audit/actor.ts';
 import type { AuditTarget } from '../../../audit/record.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
+import { applyObservedAvailability } from '../availability-requests.ts';
 import type { CaRotation, Cluster, ObservedNode } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -13,8 +14,9 @@ import type { RotationState } from './ca-rotation.ts';
 import { isRotationChange } from './ca-rotation.ts';
 import type { NodeDifference } from './compare.ts';
 import { compareSwarm } from './compare.ts';
+import { externalCause } from './history-entry.ts';
 import type { NodeAttribution } from './node-attribution.ts';
-import { recordDiscoveredNode, recordNodeChanges } from './node-changes.ts';
+import { type AttributedChange, recordDiscoveredNode, recordNodeChanges } from './node-changes.ts';
 import { recordTokenRotations } from './token-actors.ts';
 
 type RecordDeps = Pick<ClusterDeps, 'hosts' | 'audit' | 'clock'>;
@@ -23,7 +25,7 @@ type RecordDeps = Pick<ClusterDeps, 'hosts' | 'audit' | 'clock'>;
 export type ClusterTransaction = { before: Cluster; tx: Transaction; emit: Emit };
 
 /** `nodes` are those after the read, whose response arrived at `seenAt`. */
-export type ClusterUpdate = ClusterTransaction & { nodes: Cluster['nodes']; seenAt: Date };
+export type ClusterUpdate = ClusterTransaction & { nodes: Map<string, ObservedNode>; seenAt: Date };
 
 const auditActions = { ADDED: 'nodeAdded', UPDATED: 'nodeChanged', REMOVED: 'nodeRemoved' } as const;
 
@@ -32,7 +34,7 @@ const auditActions = { ADDED: 'nodeAdded', UPDATED: 'nodeChanged', REMOVED: 'nod
  * the cluster.
  */
 export const toNodeScalars = (node: ObservedNode): unknown => {
-  const { tlsInfo: _, unexplained: __, hostId: ___, faults: ____, ...scalars } = node;
+  const { tlsInfo: _, unexplained: __, hostId: ___, faults: ____, requests: _____, ...scalars } = node;
   return scalars;
 };
 
@@ -57,6 +59,22 @@ export const auditExternalChange = async (
   });
 };
 
+/** A change that was recovered after a gap has no entry here, and was made outside Skep. */
+const updateRequests = (
+  { nodes, seenAt }: ClusterUpdate,
+  { kind, after: { id, availability }, changes }: Omit<NodeDifference, 'before'>,
+  entries: NodeAttribution['entries'],
+): void => {
+  const isAvailability = (change: AttributedChange['change']): boolean =>
+    change === 'JOINED' || (typeof change !== 'string' && change.path === 'availability');
+  const node = nodes.get(id);
+  if (!node || !(kind === 'ADDED' ? availability !== 'ACTIVE' : changes.some(isAvailability))) return;
+  const { cause = externalCause, details } = entries.find(({ change }) => isAvailability(change)) ?? {};
+  if (details?.isWithdrawal && availability !== 'ACTIVE') return;
+  const requests = applyObservedAvailability(node.requests ?? [], availability, cause, seenAt);
+  nodes.set(id, { ...node, requests });
+};
+
 /** Emits the event for a node's difference, and writes an audit record if no operation caused it. */
 export const recordNodeDifference = async (
   deps: RecordDeps,
@@ -75,6 +93,7 @@ export const recordNodeDifference = async (
     changes,
     operationId,
   });
+  updateRequests(update, { kind, after, changes }, entries);
   const subject = { clusterId: cluster.id, node: after, at: deps.clock.now() };
   if (isDiscovered) await recordDiscoveredNode(tx.$sql, deps.hosts, subject);
   const isOld = kind !== 'ADDED' && entries.length > 0 && isSuperseded(after, nodes);

@@ -35,13 +35,15 @@ const findValueBeforeDecommission = async <Value extends string>(
 /** The pause, the drain and the demotion of a decommission are not settings that anyone chose for the node. */
 export const describeRemovedNode = async (
   sql: PreparedRead,
-  { id, hostId, hostname, role, availability, labels, joinedAt }: ObservedNode,
+  { id, hostId, hostname, role, availability, labels, joinedAt, requests = [] }: ObservedNode,
   leftAt: Date | null,
   isDecommission: IsDecommission,
 ): Promise<RemovedNode> => {
+  const standing = requests.filter(({ action }) => !action || !isDecommission(action));
   const settings: NodeSettings = {
     hostname,
     labels,
+    ...(standing.length > 0 && { requests: standing }),
     role: role === 'WORKER' ? await findValueBeforeDecommission(sql, id, 'ROLE', role, isDecommission) : role,
     availability:
       availability === 'ACTIVE'

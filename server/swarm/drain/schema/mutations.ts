@@ -1,14 +1,14 @@
 // Mutations that move tasks off nodes: drain and decommission.
 import { deadlineFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
-import { nodesFields } from '../../nodes/schema/inputs.ts';
+import { conditionalNodesFields, nodesFields } from '../../nodes/schema/inputs.ts';
 import { decommissionNodesMutation } from '../decommission.ts';
 import { drainNodesMutation } from '../drain.ts';
 
 operationMutation(drainNodesMutation, {
   description:
-    'Drains nodes, one at a time, and waits until all their tasks have ended. At the deadline it fails with DRAIN_DEADLINE and names the remaining tasks; the node stays in drain. If you cancel, the current node gets its earlier availability back and the rest are skipped. Warnings: ALREADY_DRAINED, JOB_RUNNING, LOCAL_DATA, REPLACEMENTS_PENDING (names the services whose new tasks do not run yet). Safety checks: LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. With `graceful` also the safety checks LOCAL_DATA and WORKLOAD_INCOMPLETE, the warning NOT_GRACEFUL, and the codes REPLACEMENT_FAILED, UPDATE_PAUSED and NOT_ALLOWED.',
+    'Drains nodes, one at a time, and waits until all their tasks have ended. At the deadline it fails with DRAIN_DEADLINE and names the remaining tasks; the node stays in drain. If you cancel, the current node gets its earlier availability back and the rest are skipped. A node that a maintenance has drained stays drained after it. Warnings: ALREADY_DRAINED, JOB_RUNNING, LOCAL_DATA, REPLACEMENTS_PENDING (names the services whose new tasks do not run yet). Safety checks: LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. With `graceful` also the safety checks LOCAL_DATA and WORKLOAD_INCOMPLETE, the warning NOT_GRACEFUL, and the codes REPLACEMENT_FAILED, UPDATE_PAUSED and NOT_ALLOWED.',
   fields: (t) => ({
-    ...nodesFields(t),
+    ...conditionalNodesFields(t),
     ...deadlineFields(t),
     parallel: t.boolean({ description: 'Drain all nodes at once. Default false.' }),
     graceful: t.boolean({

@@ -14,12 +14,13 @@ import type { ObservedNode } from '../../clusters/cluster.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { isFromAttempts, isUntouched, listTokenAttempts } from '../../clusters/line-attempts.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
-import { toEngineAvailability } from '../../nodes/availability.ts';
 import { hasLabels } from '../../nodes/labels.ts';
+import { toEngineAvailability } from '../../nodes/requests.ts';
 import type { MembershipDeps } from '../deps.ts';
 import { predictNode } from './future-node.ts';
 import { selectHostWarnings, storeBlockedPaths } from './join-findings.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
+import { yieldToOtherRequests } from './join-requests.ts';
 import { waitForJoinedNode } from './observe-join.ts';
 import { correctJoinEntry, recordJoinSettings } from './record-join.ts';
 import type { JoinContext } from './send-join.ts';
@@ -168,7 +169,8 @@ const configureNode = async (
     requested === 'ACTIVE'
       ? await deps.findJoinHold(run, plan.cluster, host, { ...node, labels: newLabels })
       : null;
-  const availability = hold || requested === 'DRAIN' ? null : requested;
+  const desired = hold ? 'DRAIN' : await yieldToOtherRequests(deps, plan.cluster, nodeId, requested);
+  const availability = desired === 'DRAIN' ? null : desired;
   const labelChange = { set: labels, remove: [] };
   assertMayJoin(deps, run, hostId);
   if (availability || !hasLabels(node.labels, labelChange))

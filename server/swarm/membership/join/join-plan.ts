@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import type { Actor } from '../../../audit/actor.ts';
-import type { Host } from '../../../hosts/host.ts';
+import type { AvailabilityRequest, Host } from '../../../hosts/host.ts';
 import { optional } from '../../../operations/input.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { joinAddressFields } from '../../clusters/actions/init.ts';
@@ -31,8 +31,11 @@ export const joinInputSchema = z
     path: ['hosts'],
   });
 export type JoinInput = z.infer<typeof joinInputSchema>;
-/** `kept` is the availability of the host's previous node. A new node gets it if the input sets none. */
-export type PlannedHost = JoinInput['hosts'][number] & { kept?: Availability };
+/** `kept` is the availability of the host's previous node. A new node gets it and its requests if the input sets none. */
+export type PlannedHost = JoinInput['hosts'][number] & {
+  kept?: Availability;
+  keptRequests?: readonly AvailabilityRequest[];
+};
 /** `from` and `to` are host ids. */
 export type BlockedPath = { from: string; to: string; port: number };
 export type JoinPlan = Omit<JoinInput, 'hosts' | 'role'> & {

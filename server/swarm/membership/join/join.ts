@@ -8,7 +8,6 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { writesTargetNodes } from '../../../operations/writes.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { setAvailability } from '../../nodes/availability.ts';
 import { updateLabels } from '../../nodes/labels.ts';
 import { awaitWrites } from '../../nodes/promote.ts';
 import { authorizeJoinRole } from '../../tokens/join-permissions.ts';
@@ -16,6 +15,7 @@ import { joinByInstallCommand, passNodeToInstallCommand } from './install-comman
 import { storeBlockedPaths } from './join-findings.ts';
 import type { PlannedHost } from './join-plan.ts';
 import { findMemberNodeId, isInstallLine, joinInputSchema } from './join-plan.ts';
+import { endJoinDrain, restoreRequests } from './join-requests.ts';
 import { waitForJoinedNode } from './observe-join.ts';
 import { correctJoinEntry, recordJoinSettings } from './record-join.ts';
 import { repeatJoin, sortPromotions } from './repeated-join.ts';
@@ -102,7 +102,8 @@ const joinNewNode = async (
     const set = allLabels.filter(({ key }) => !isPinLabel(key) || !isPinValue(current[key]));
     if (set.length > 0) await updateLabels(deps, run, clusterId, nodeId, { set, remove: [] });
     // A node with requested labels has joined drained, so that no task starts on it before they are set.
-    if (labels.length > 0) await setAvailability(deps, run, clusterId, nodeId, availability);
+    if (labels.length > 0) await endJoinDrain(deps, run, clusterId, nodeId, availability);
+    if (plan.availability === null) await restoreRequests(deps, clusterId, nodeId, requested.keptRequests);
     recordJoinSettings(run, nodeId, { labels: toLabelMap(allLabels), role, availability });
   } catch (error) {
     if (labels.length > 0 && error instanceof Failure) await correctJoinEntry(deps, clusterId, nodeId);

@@ -3,7 +3,7 @@
 
 import { withoutPinLabels } from '../../../../shared/service-pins.ts';
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
-import type { Host, HostMembership } from '../../../hosts/host.ts';
+import type { AvailabilityRequest, Host, HostMembership } from '../../../hosts/host.ts';
 import { hasSettingsToRestore } from '../../../hosts/rejoin-command.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { hostSubject } from '../../../platform/finding.ts';
@@ -14,7 +14,12 @@ import type { Availability } from '../../clusters/observe/observation.ts';
 import { findLatestWithSettings, listMemberships, wasCopyOfNode } from '../host-memberships.ts';
 
 type Label = { key: string; value: string };
-export type PreviousNode = { nodeId: string; labels: readonly Label[]; availability: Availability };
+export type PreviousNode = {
+  nodeId: string;
+  labels: readonly Label[];
+  availability: Availability;
+  requests: readonly AvailabilityRequest[];
+};
 
 const findPreviousMembership = (cluster: Cluster, host: Host): HostMembership | undefined =>
   findLatestWithSettings(
@@ -37,7 +42,8 @@ export const findPreviousNode = (cluster: Cluster, host: Host): PreviousNode | n
     key,
     value,
   }));
-  return { nodeId: previous.nodeId, labels, availability: previous.settings.availability };
+  const { availability, requests = [] } = previous.settings;
+  return { nodeId: previous.nodeId, labels, availability, requests };
 };
 
 const explainNothingToRestore = (previous: HostMembership | undefined): string => {

@@ -26,6 +26,7 @@ const withPreviousSettings = (
     ...requested,
     labels: dedupeLabels([...missing, ...requested.labels]),
     kept: previous.availability,
+    keptRequests: previous.requests,
   };
 };
 

@@ -31,6 +31,7 @@ import {
 } from '../../nodes/new-managers.ts';
 import { type NodeEffectDeps, predictNodeEffect } from '../../nodes/node-effect.ts';
 import { requireNodes } from '../../nodes/plan.ts';
+import { warnOfEndedRequests } from '../../nodes/request-warnings.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../../nodes/role-rules.ts';
 import { validatePromotion } from '../../nodes/validate-roles.ts';
 import { authorizeJoinRole } from '../../tokens/join-permissions.ts';
@@ -194,11 +195,13 @@ export const validateJoin = async (
     authorizeJoinRole(deps, actor, plan);
     checkCanJoin(deps, host);
     joining.push({ ...requested, host });
+    const previous = restore ? null : findPreviousNode(deps.clusters.find(id) ?? cluster, host);
     if ((availability ?? requested.kept ?? 'ACTIVE') === 'ACTIVE') {
       const hold = deps.workload.checkHold(id, predictNode(host, { role, labels: requested.labels }), host);
       if (hold) guards.push(hold);
+      const requests = previous?.requests ?? requested.keptRequests ?? [];
+      warnings.push(...warnOfEndedRequests(actor, { id: host.id, hostname: host.name }, requests));
     }
-    const previous = restore ? null : findPreviousNode(deps.clusters.find(id) ?? cluster, host);
     if (previous)
       warnings.push(...warnAboutLostSettings(host, previous, { labels: requested.labels, availability }));
   }

@@ -6,9 +6,9 @@ import { nodeSubject, withMessage } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
-import { setAvailability } from '../../nodes/availability.ts';
 import type { NodeUpdater } from '../../nodes/change.ts';
 import { type NodeEffectDeps, predictNodeEffect, withRole } from '../../nodes/node-effect.ts';
+import { setAvailability, withdrawRequests } from '../../nodes/requests.ts';
 
 type Deps = NodeEffectDeps & { change: NodeUpdater };
 type LeavingNode = { clusterId: string; nodes: readonly NodeObservation[]; node: NodeObservation };
@@ -58,7 +58,5 @@ export const withLeavingManagerPaused = async (
     run.warn(warnAboutPause(node));
     throw error;
   }
-  await run.step('restore availability', node.id, () =>
-    setAvailability(deps, run, clusterId, node.id, 'ACTIVE'),
-  );
+  await run.step('restore availability', node.id, () => withdrawRequests(deps, run, clusterId, node.id));
 };

@@ -1,0 +1,2 @@
+-- AlterTable
+ALTER TABLE "HostMembership" ADD COLUMN "requestsJson" TEXT COLLATE "C";
