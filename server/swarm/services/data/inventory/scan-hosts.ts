@@ -32,6 +32,8 @@ const listTimeoutMs = 10_000;
 const measureTimeoutMs = 900_000;
 /** A host whose tasks have not changed is scanned at this interval. */
 const rescanMs = 600_000;
+/** A new task may need this long to write to its anonymous volume. */
+const firstWriteMs = 120_000;
 /** Background measurements take at most one part in this many of a host's time. */
 const pauseFactor = 100;
 const maxConcurrentScans = 8;
@@ -180,6 +182,20 @@ export const createHostScanner = (deps: Deps) => {
 
   const isScanned = ({ id, nodeId }: Task): boolean => lastScans.get(nodeId ?? '')?.taskIds.has(id) ?? false;
 
+  /** The first scan follows a start at once, so it can precede the task's home, or its first write. */
+  const hasUnsettledRecords = (clusterId: string, nodeId: string): boolean => {
+    const newTaskIds = listTasksAtHome(clusterId, nodeId)
+      .filter(({ updatedAt }) => clock.now().getTime() - Date.parse(updatedAt) < firstWriteMs)
+      .map(({ id }) => id);
+    return inventory
+      .listOnNode(nodeId)
+      .some((record) =>
+        record.taskId === null
+          ? isExpectedVolume(record) && !record.identity
+          : record.isEmpty && !record.isExempt && newTaskIds.includes(record.taskId),
+      );
+  };
+
   const scanIfDue = async (
     clusterId: string,
     node: NodeObservation,
@@ -188,8 +204,7 @@ export const createHostScanner = (deps: Deps) => {
     const [last, atMs] = [lastScans.get(node.id), clock.monotonicMs()];
     const isCurrent =
       last?.taskIds.size === tasks.length && tasks.every(isScanned) && atMs - last.atMs < rescanMs;
-    const lacksIdentity = (record: DataRecord): boolean => isExpectedVolume(record) && !record.identity;
-    if (isCurrent && !failures.has(node.id) && !inventory.listOnNode(node.id).some(lacksIdentity)) return;
+    if (isCurrent && !failures.has(node.id) && !hasUnsettledRecords(clusterId, node.id)) return;
     const records = await tryListVolumes(clusterId, node);
     if (!records) return;
     lastScans.set(node.id, { taskIds: new Set(tasks.map(({ id }) => id)), atMs });

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../../support/at.ts';
 import { type DataSwarm, findWarning, listCommands, startDataSwarm } from '../../../../support/data-swarm.ts';
 import { callDocker } from '../../../../support/docker.ts';
+import { createPerform } from '../../../../support/perform.ts';
 import { createAdminCli } from '../../../../support/skep.ts';
 import type { Member } from '../../../../support/system.ts';
 import { until } from '../../../../support/until.ts';
@@ -91,6 +92,14 @@ it('refuses to deploy a stack that was reset, until one command gives its data u
   expect(preview).toMatchObject(refused);
   const commands = listCommands(preview.guards[0]);
   expect(commands).toEqual(['skep service accept-move reset_db && skep service accept-move reset_queue']);
+  const acceptAs = async (stack: string) => {
+    const input = { name: stack, grants: [{ role: 'OPERATOR', stacks: [stack] }] };
+    const { url, adminKey } = swarm.system.server;
+    const { payload } = await createPerform(url, adminKey)('createApiKey', input);
+    const request = { cluster: swarm.cluster, service: 'reset_db', dryRun: true };
+    return (await createPerform(url, payload.key)('acceptDataMove', request)).state;
+  };
+  expect([await acceptAs('reset'), await acceptAs('other')]).toEqual(['SUCCEEDED', 'REFUSED']);
   await paste(at(commands, 0));
   await deploy('reset', ['db', 'queue']);
   expect(await findProblem('VOLUME_DELETED', 'reset_db')).toBeUndefined();
@@ -159,13 +168,14 @@ it('leads back from an image that writes to an anonymous volume', async () => {
     ContainerSpec.Image = 'postgres:18-alpine';
     ContainerSpec.Mounts.push({ Type: 'volume', Target: '/var/lib/postgresql' });
   });
-  await until(async () => {
-    const volume = getAnonymousVolume(worker.host, 'pg_db');
-    if (!readVolume(worker.host, volume)) return false;
-    writeVolume(worker.host, volume, { base: '1' });
-    // This preview measures the volume.
-    return findWarning(await swarm.dryRun('removeService', { service: 'pg_db' }), 'ANONYMOUS_DATA');
-  }, 'the new task has written');
+  const volume = await until(async () => {
+    const name = getAnonymousVolume(worker.host, 'pg_db');
+    // This preview measures the volume, which is still empty.
+    const preview =
+      readVolume(worker.host, name) && (await swarm.dryRun('removeService', { service: 'pg_db' }));
+    return preview && !findWarning(preview, 'ANONYMOUS_DATA') && name;
+  }, 'the new task runs');
+  writeVolume(worker.host, volume, { base: '1' });
   const problem = await waitForProblem('ANONYMOUS_DATA', 'pg_db');
   expect(problem).toMatchObject({
     severity: 'ERROR',
