@@ -38,7 +38,7 @@ import {
   listSecretsOrConfigs,
   updateSecretOrConfig,
 } from './secret-config-routes.ts';
-import { adjustForApiVersion } from './service-fields.ts';
+import { adjustForApiVersion, omitZeroLimit } from './service-fields.ts';
 import {
   createService,
   deleteService,
@@ -128,7 +128,7 @@ const ROUTES: readonly Route[] = [
     bodyType: 'swarm.ServiceSpec',
     status: 201,
     handle: ({ world, engine, body, apiVersion, registryAuth }) =>
-      createService(world, engine, adjustForApiVersion(apiVersion, body), registryAuth),
+      createService(world, engine, omitZeroLimit(adjustForApiVersion(apiVersion, body)), registryAuth),
   },
   {
     pattern: 'GET /services/*',
@@ -139,7 +139,14 @@ const ROUTES: readonly Route[] = [
     pattern: 'POST /services/*/update',
     bodyType: 'swarm.ServiceSpec',
     handle: ({ world, engine, ref, query, body, apiVersion, registryAuth }) =>
-      updateService(world, engine, ref, query, adjustForApiVersion(apiVersion, body), registryAuth),
+      updateService(
+        world,
+        engine,
+        ref,
+        query,
+        omitZeroLimit(adjustForApiVersion(apiVersion, body)),
+        registryAuth,
+      ),
   },
   { pattern: 'DELETE /services/*', handle: ({ world, engine, ref }) => deleteService(world, engine, ref) },
   {
