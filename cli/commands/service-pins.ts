@@ -38,7 +38,7 @@ export const addServicePins = (runtime: CliRuntime, service: Command): void => {
   addSubcommand<{ all?: boolean; host?: string[]; deadline?: number }>(
     runtime,
     service,
-    'pin [service]',
+    'pin [service...]',
     {
       summary: 'Keep a service on the hosts that have its data',
       isAction: true,
@@ -53,13 +53,13 @@ export const addServicePins = (runtime: CliRuntime, service: Command): void => {
           collectText,
         )
         .option('--deadline <duration>', 'time limit; default 10m', parseDuration),
-    async (session, [name], options) => {
-      if (options.all && (name !== undefined || options.host))
+    async (session, services, options) => {
+      if (options.all && (services.length > 0 || options.host))
         throw usageError('--all cannot be combined with a service or --host.');
-      if (!options.all && name === undefined) throw usageError('Name a service, or use --all.');
+      if (!options.all && services.length === 0) throw usageError('Name a service, or use --all.');
       const { id: cluster } = await resolveCluster(session);
       const hosts = options.host?.flatMap((names) => names.split(',')).filter(Boolean);
-      const names = name === undefined ? await selectUnpinned(session, cluster) : [name];
+      const names = options.all ? await selectUnpinned(session, cluster) : services;
       const input = { cluster, hosts, deadlineSeconds: options.deadline };
       return runActionForEach(session, PinServiceDocument, names, options, (service) => ({
         ...input,

@@ -40,6 +40,7 @@ import { addStackApprovals } from './stack-approvals.ts';
 import { addStackConfig, addStackExport } from './stack-files.ts';
 import { addFollow } from './stack-follow.ts';
 import { addFollowControls } from './stack-follow-controls.ts';
+import { addStackMark } from './stack-mark.ts';
 import { addFileOption, addImageOptions, type FileOptions, type ImageOptions } from './stack-options.ts';
 
 type DeployOptions = FileOptions &
@@ -324,6 +325,7 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
 
   addStackConfig(runtime, stack);
   addStackExport(runtime, stack);
+  addStackMark(runtime, stack);
   addStackApprovals(runtime, stack);
   addFollow(runtime, stack);
   addFollowControls(runtime, stack);

@@ -1,4 +1,6 @@
 // Finds the services that have to move together, and the nodes on which each of them has data.
+
+import { carryOverMarks } from '../../../../shared/mount-marks.ts';
 import { getPinnedName } from '../../../../shared/service-pins.ts';
 import { toUserSpec } from '../../../../shared/user-spec.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
@@ -39,7 +41,7 @@ export const readMember = async (deps: MoveDeps, view: ClusterView, id: string):
   const { clusterId, specs } = view;
   const read = await requireService(deps, clusterId, id, [{ id, name: specs.get(id)?.name ?? id }]);
   const { name } = read.service;
-  const userSpec = toUserSpec(read.stored.spec);
+  const userSpec = carryOverMarks(read.stored.spec, toUserSpec(read.stored.spec));
   const cluster = { id: clusterId, nodes: new Map(view.nodes.map((node) => [node.id, node])) };
   const homes = locateServiceData(deps.dataTracker, cluster, read)
     .filter(isLocal)

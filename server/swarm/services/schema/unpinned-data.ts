@@ -29,6 +29,11 @@ const UnpinnedDataRef = builder.objectRef<UnpinnedService>('UnpinnedData').imple
       description: 'Docker could start the service without data that it needs.',
     }),
     message: t.exposeString('message'),
+    mounts: t.stringList({
+      description: 'The sources of the mounts with data that the service could start without.',
+      resolve: ({ places, skipReason }) =>
+        skipReason === 'TIED_TO_NODE' ? [] : [...new Set(places.map(({ mount }) => mount))],
+    }),
     note: t.string({
       nullable: true,
       description: 'A risk that remains with a pin: data in an anonymous volume.',
