@@ -24,7 +24,11 @@ export type ProtectedMount = HostMount & { isConfirmed: boolean };
 /** The spec is used, because a service without replicas has no task. */
 const listSpecMounts = ({ mounts, labels }: CachedService): StorageMount[] => {
   const { TaskTemplate, Labels }: ServiceSpec = toSpecChange({ mounts, labels });
-  return classifyMounts(TaskTemplate?.ContainerSpec?.Mounts ?? [], Labels);
+  return classifyMounts(
+    TaskTemplate?.ContainerSpec?.Mounts ?? [],
+    Labels,
+    TaskTemplate?.ContainerSpec?.Image,
+  );
 };
 
 const trimSlashes = (source: string): string => source.replace(/\/+(?=\/|$)/g, '');
@@ -97,7 +101,7 @@ export const listSharedData = (
     const tasks = [...new Map(onNode.map((task) => [task.slot, task])).values()];
     if (!node || tasks.length < 2) return [];
     const written = tasks.flatMap(({ spec, slot }) => {
-      const mounts = classifyMounts(Object(spec.ContainerSpec).Mounts ?? [], {})
+      const mounts = classifyMounts(Object(spec.ContainerSpec).Mounts ?? [], {}, service.image)
         .filter(({ isExclusive }) => isExclusive)
         .map(({ kind, source }) => ({ kind, source: expandSource(source, { service, node, slot }) }))
         // A template that Skep cannot expand may give each task its own volume.

@@ -127,6 +127,14 @@ const findBlocker = (
   return null;
 };
 
+/** A machine that leaves for good takes its log folders along, which only a user may allow. */
+const withIncidentalData = (service: ServiceModel): ServiceModel => {
+  const { spec } = service;
+  if (!spec.mounts.some(({ isIncidental }) => isIncidental)) return service;
+  const mounts = spec.mounts.map((mount) => (mount.isIncidental ? { ...mount, holdsData: true } : mount));
+  return { ...service, spec: { ...spec, mounts } };
+};
+
 export const findDisplacements = async (
   model: ClusterModel,
   change: ClusterChange,
@@ -192,7 +200,7 @@ export const findDisplacements = async (
     const count = blocker === null ? leaving.length : 0;
     return [
       {
-        service,
+        service: options.isRemoval ? withIncidentalData(service) : service,
         stopping,
         leaving,
         count,

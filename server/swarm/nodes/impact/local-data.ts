@@ -2,28 +2,35 @@
 
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { Json } from '../../../../shared/json.ts';
+import { parseMountList, toMountLabel } from '../../../../shared/mount-marks.ts';
 import { getBoundPath, isNetworkVolume } from '../../../../shared/network-storage.ts';
 import type { Mount, ServiceSpec } from '../../../../shared/service-spec.ts';
 import { canonicalizePath, isEnginePath } from '../../../../shared/spec-policy/host-paths.ts';
 import type { AnonymousData, LocalData } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { isIncidentalBind } from './incidental-mounts.ts';
 
 /** A service label: `true`, or a comma-separated list of the sources or targets of mounts. */
-export const disposableLabel = 'skep.disposable-volumes';
+export const disposableLabel = toMountLabel('disposable');
 
 /** A service label with the same values, for the mounts to which several tasks may write at once. */
 export const concurrentWritersLabel = 'skep.concurrent-writers';
 
 /** A service label with the same values, for the mounts on network storage that an agent does not recognize. */
-export const sharedVolumesLabel = 'skep.shared-volumes';
+export const sharedVolumesLabel = toMountLabel('shared');
 
 /** A named volume or a bind mount, as the spec declares it. */
 export type StorageMount = {
   kind: LocalData['kind'];
   /** A volume's name or a host path. It may contain templates such as `{{.Task.Slot}}`. */
   source: string;
-  /** False for mounts that are labelled as disposable or shared, read-only bind mounts and the host's system files. */
+  /** False for mounts that are labelled as disposable or shared, and for read-only, system and incidental bind mounts. */
   holdsData: boolean;
+  /**
+   * Whether only the list in incidental-mounts.ts says that it holds no data. No user has said so, and therefore it still
+   * keeps a pin, and counts as data when its machine is given up.
+   */
+  isIncidental: boolean;
   /** Whether the spec asks for network storage. An existing volume of that name takes precedence. */
   isDeclaredShared: boolean;
   /** Whether `sharedVolumesLabel` selects it, which takes precedence over what a host reports. */
@@ -62,16 +69,20 @@ const perTaskTemplate = /\{\{[^}]*\.Task\.(?:ID|Name)\b/;
 /** @param label the value of `disposableLabel`, `concurrentWritersLabel` or `sharedVolumesLabel`. */
 export const isSelectedByLabel = (label: string | undefined, { Source, Target }: Json): boolean => {
   if (label === undefined) return false;
-  if (/^\s*(?:true|yes|1|all|)\s*$/i.test(label)) return true;
-  return label.split(/[\s,]+/).some((name) => name === Source || name === Target);
+  return parseMountList(label)?.some((name) => name === Source || name === Target) ?? true;
 };
 
 /**
  * Leaves out tmpfs, anonymous volumes and cluster volumes.
  * @param mounts the `Mounts` of a ContainerSpec.
  * @param labels the labels of the service.
+ * @param image of the service. Without it, no mount is incidental.
  */
-export const classifyMounts = (mounts: readonly Mount[], labels: ServiceSpec['Labels']): StorageMount[] =>
+export const classifyMounts = (
+  mounts: readonly Mount[],
+  labels: ServiceSpec['Labels'],
+  image?: string | null,
+): StorageMount[] =>
   mounts.flatMap((mount): StorageMount[] => {
     const source = typeof mount.Source === 'string' ? mount.Source : '';
     // The engine's default type is bind.
@@ -83,12 +94,14 @@ export const classifyMounts = (mounts: readonly Mount[], labels: ServiceSpec['La
       isPersistent && mount.ReadOnly !== true && !isSelectedByLabel(labels?.[concurrentWritersLabel], mount);
     if (type === 'bind') {
       const isEngine = isEngineFile(source);
-      const holdsData = isPersistent && mount.ReadOnly !== true && !isEngine && !isSystemPath(source);
+      const mayHoldData = isPersistent && mount.ReadOnly !== true && !isEngine && !isSystemPath(source);
+      const holdsData = mayHoldData && !isIncidentalBind(mount, image);
       return [
         {
           kind: 'BIND',
           source,
           holdsData: holdsData && !isLabelledShared,
+          isIncidental: mayHoldData && !holdsData && !isLabelledShared,
           isExclusive: isExclusive && holdsData,
           device: null,
           isDeclaredShared: isLabelledShared,
@@ -107,6 +120,7 @@ export const classifyMounts = (mounts: readonly Mount[], labels: ServiceSpec['La
         kind: 'VOLUME',
         source,
         holdsData: isPersistent && !isLabelledShared,
+        isIncidental: false,
         isDeclaredShared,
         isLabelledShared,
         mustExist: false,
@@ -127,9 +141,13 @@ export const hasPerTaskVolume = (mounts: readonly Mount[], labels: ServiceSpec['
 
 export const isPerSlot = ({ source }: StorageMount): boolean => source.includes('.Slot');
 
-/** Whether the spec alone shows that the service has local data. `findLocalData` also uses host reports. */
-export const hasLocalData = ({ mounts }: WithMounts): boolean =>
+/** Whether the spec alone shows that the service has local data to protect. `findLocalData` also uses host reports. */
+export const needsItsData = ({ mounts }: WithMounts): boolean =>
   mounts.some(({ holdsData, isDeclaredShared }) => holdsData && !isDeclaredShared);
+
+/** Like `needsItsData`, but an incidental mount counts too, so that it keeps a pin that exists. */
+export const hasLocalData = (service: WithMounts): boolean =>
+  needsItsData(service) || service.mounts.some(({ isIncidental }) => isIncidental);
 
 type TemplateContext = {
   service: { id: string; name: string };

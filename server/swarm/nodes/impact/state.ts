@@ -76,7 +76,7 @@ export const toImpactService = (id: string, spec: ServiceSpec): ImpactService =>
     mode: toMode(Object.entries(spec.Mode ?? {}).flatMap(([key, value]) => (value == null ? [] : [key]))),
     slotCount: spec.Mode?.Replicated ? Number(spec.Mode.Replicated.Replicas ?? 1) : undefined,
     image: template.ContainerSpec?.Image ?? null,
-    mounts: classifyMounts(mounts, spec.Labels),
+    mounts: classifyMounts(mounts, spec.Labels, template.ContainerSpec?.Image),
     clusterVolumes: mounts.flatMap(({ Type, Source }) =>
       Type?.toLowerCase() === 'cluster' && Source ? [Source] : [],
     ),

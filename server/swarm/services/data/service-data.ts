@@ -18,10 +18,11 @@ export type ServiceWithSpec = Pick<ServiceRead, 'service' | 'tasks'> & {
 const isDesired = (task: Task): boolean => hasNotEnded(task) && !isEnding(task);
 
 /** Only tasks have the options of the mounts, but a service may have no task. */
-export const listCachedMounts = (service: CachedService, tasks: readonly Task[]): readonly StorageMount[] =>
-  tasks.length > 0
-    ? toCachedImpactService(service, tasks).mounts
-    : toImpactService(service.id, toSpecChange({ labels: service.labels, mounts: service.mounts })).mounts;
+export const listCachedMounts = (service: CachedService, tasks: readonly Task[]): readonly StorageMount[] => {
+  if (tasks.length > 0) return toCachedImpactService(service, tasks).mounts;
+  const { id, image, labels, mounts } = service;
+  return toImpactService(id, toSpecChange({ image, labels, mounts })).mounts;
+};
 
 /**
  * @param read only the name if the service was removed.

@@ -17,7 +17,7 @@ type NetworkName = (target: string) => string;
 /** A program also locks a volume whose data is disposable. */
 const listWrittenSources = ({ TaskTemplate, Labels }: ServiceSpec): string[] => {
   const { [disposableLabel]: _, ...labels } = Labels ?? {};
-  return classifyMounts(TaskTemplate?.ContainerSpec?.Mounts ?? [], labels)
+  return classifyMounts(TaskTemplate?.ContainerSpec?.Mounts ?? [], labels, TaskTemplate?.ContainerSpec?.Image)
     .filter(({ isExclusive }) => isExclusive)
     .flatMap(({ source, device }) => (device === null ? [source] : [source, device]))
     .map((source) => `${source.replace(/\/+$/, '')}/`);

@@ -8,7 +8,11 @@ import { classifyMounts, isPerSlot, type StorageMount } from '../../../nodes/imp
 
 /** Returns the mounts to which only one task may write at a time. */
 export const listExclusiveMounts = ({ TaskTemplate, Labels }: ServiceSpec): StorageMount[] =>
-  classifyMounts(TaskTemplate?.ContainerSpec?.Mounts ?? [], Labels).filter(({ isExclusive }) => isExclusive);
+  classifyMounts(
+    TaskTemplate?.ContainerSpec?.Mounts ?? [],
+    Labels,
+    TaskTemplate?.ContainerSpec?.Image,
+  ).filter(({ isExclusive }) => isExclusive);
 
 export const listStartFirstPolicies = (spec: ServiceSpec | null): ('update' | 'rollback')[] => [
   ...(spec?.UpdateConfig?.Order === 'start-first' ? (['update'] as const) : []),

@@ -6,7 +6,7 @@ import { mutationStep, type NextStep, nextStep } from '../../../../platform/next
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../clusters/cluster.ts';
 import type { NodeObservation } from '../../../clusters/observe/observation.ts';
-import { disposableLabel, formatAnonymousData, hasLocalData } from '../../../nodes/impact/local-data.ts';
+import { disposableLabel, formatAnonymousData, needsItsData } from '../../../nodes/impact/local-data.ts';
 import { suggestDisposable, suggestKeepingWithData } from '../../../nodes/impact/remedies.ts';
 import { toNodeReference } from '../../../nodes/node-reference.ts';
 import type { SavedCredentials } from '../../../registries/saved.ts';
@@ -160,10 +160,10 @@ export const findUnpinnedData = (
   if (!mayNeedPin(service)) return null;
   const homes = locateCachedData(deps, cluster, service, tasks).filter(isHome);
   if (homes.length > 0 && !homes.some(isLocal)) return null;
-  if (homes.length > 0 || hasLocalData({ mounts: listCachedMounts(service, tasks) }))
+  if (homes.length > 0 || needsItsData({ mounts: listCachedMounts(service, tasks) }))
     return assess(deps, cluster, { service, tasks: [...tasks] }, homes.filter(isLocal), ignoresTie);
   const labels = service.labels.filter(({ key }) => key !== disposableLabel);
-  if (!hasLocalData({ mounts: listCachedMounts({ ...service, labels }, tasks) })) return null;
+  if (!needsItsData({ mounts: listCachedMounts({ ...service, labels }, tasks) })) return null;
   const message = `${service.name} has only disposable data`;
   return { service, places: [], skipReason: 'DISPOSABLE', isAtRisk: false, message, nextSteps: [] };
 };

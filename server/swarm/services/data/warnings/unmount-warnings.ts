@@ -31,6 +31,8 @@ type Deps = { dataTracker: DataTracker; workload: Pick<WorkloadReader, 'readReso
 
 const getMounts = (spec: ServiceSpec) => spec.TaskTemplate?.ContainerSpec?.Mounts ?? [];
 
+const getImage = (spec: ServiceSpec) => spec.TaskTemplate?.ContainerSpec?.Image;
+
 const getPath = ({ Target }: Mount): string => posix.resolve('/', String(Target));
 
 /** Returns the volume or folder that the spec mounts at this path of the container. */
@@ -78,7 +80,7 @@ const findPathChange = (mount: StorageMount, before: ServiceSpec, after: Service
     !getMounts(before).some((other) => getPath(other) === getPath(item)) &&
     samePath.some((outer) => getPath(item).startsWith(`${getPath(outer)}/`)) &&
     !item.ReadOnly &&
-    classifyMounts([item], getDataLabels(before, after)).some(({ holdsData }) => holdsData);
+    classifyMounts([item], getDataLabels(before, after), getImage(after)).some(({ holdsData }) => holdsData);
   const inner = getMounts(after).find(hidesData);
   return inner
     ? {
@@ -154,7 +156,7 @@ export const warnAboutMountChanges = async (
 ): Promise<Warning[]> => {
   if (!read || !spec || read.service.mode.endsWith('_JOB')) return [];
   const before: ServiceSpec = read.stored.spec;
-  const mounts = classifyMounts(getMounts(before), getDataLabels(before, spec)).filter(
+  const mounts = classifyMounts(getMounts(before), getDataLabels(before, spec), getImage(before)).filter(
     ({ holdsData }) => holdsData,
   );
   const removed = mounts
