@@ -112,6 +112,7 @@ export const warningCodes = {
   NOTHING_CHANGED: 'The request changes nothing.',
   NOTHING_TO_RESTORE: 'The host has no earlier settings that the join could restore.',
   NOT_DRAINED: 'The maintenance does not drain this node.',
+  NEXT_RELEASE_AT_RISK: 'Protection may refuse the next release of the stack, which puts data at risk.',
   NOT_GRACEFUL: 'The tasks of a service stop before they are replaced.',
   NOT_IN_SWARM: 'The host is not in a swarm.',
   NOT_LOCKED: 'The host is not locked, so it got no unlock key.',

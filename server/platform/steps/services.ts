@@ -108,6 +108,7 @@ export const serviceCommands = {
     change('pinService', ['skep service pin', service, { host: hosts }], {
       input: { service, ...(hosts.length > 0 && { hosts }) },
     }),
+  pinServices: (services: readonly string[]) => change('pinService', ['skep service pin', ...services]),
   pinAllServices: () => change('pinService', ['skep service pin --all']),
   unpinService: (service: string) =>
     change('unpinService', ['skep service unpin', service], { input: { service } }),

@@ -12,6 +12,8 @@ const repositorySettings = { inStack: false, view: stepView('REPOSITORIES') };
 export const stackCommands = {
   deployStack: (stack: string) => change('deployStack', ['skep stack deploy -c FILE', stack]),
   removeStack: (stack: string) => change('removeStack', ['skep stack rm', stack]),
+  markMounts: (stack: string) =>
+    change('updateService', ['skep stack mark', stack, { disposable: 'MOUNT' }], { fields: ['labels'] }),
   rollBackStack: (stack: string) =>
     change('rollbackStack', ['skep stack rollback', stack], { input: { stack } }),
   /** @param command a shell script that exports stacks and services, and names their cluster. */

@@ -1,5 +1,6 @@
 // Runs the sections of docs/apps/volumes.md about protection and pins on simulated engines.
 import { expect, it } from 'vitest';
+import { sh } from '../../../shared/shell-quote.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
@@ -36,4 +37,9 @@ skep node update --availability active web-3`,
   expect(await prepare(shell, 'skep service unpin shop_db')).toContain(
     'shop_db may later start without its data',
   );
+
+  const web = { image: 'nginx:alpine', volumes: ['thumbnails:/thumbnails'], deploy: { replicas: 2 } };
+  const file = JSON.stringify({ services: { web }, volumes: { thumbnails: {} } });
+  await prepare(shell, sh`echo ${file} | skep stack deploy -c - blog`);
+  await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Mark caches and shared storage' });
 });

@@ -76,8 +76,10 @@ const callers = (['viewer', 'operator', 'admin', 'owner'] as const).flatMap((rol
   [null, ['shop']].map((stacks): Grants => [{ role, permissions: [], clusters: null, stacks }]),
 );
 
-/** No release stored a step with `stack revoke` or `dismiss` as text, so the frozen parser does not know them. */
-const storedCommands = commands.filter(({ command }) => /^skep (?!stack revoke |dismiss )/.test(command));
+/** No release stored these steps as text, so the frozen parser does not know them. */
+const storedCommands = commands.filter(({ command }) =>
+  /^skep (?!stack (?:revoke|mark) |dismiss )/.test(command),
+);
 
 describe.each(storedCommands)('$command', (command) => {
   it('asks the same people as its stored form', () => {

@@ -194,6 +194,7 @@ export const deployStackAction = (
         ...input,
         ...rights,
         prune: plan.prune,
+        awaitsTasks: !operation.dryRun && !plan.detach,
       });
       const { steps } = planned;
       // Refresh the targets, because another deployment of this stack may have finished in the meantime.

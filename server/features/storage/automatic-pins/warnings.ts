@@ -15,7 +15,7 @@ import type { UnpinnedService } from '../../../swarm/services/data/pins/unpinned
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 
 /** A pin costs a service its failover, so every warning about a new pin says how a cache keeps it. */
-export const cacheAdvice = `If a service needs no old data, such as a cache, add the service label ${disposableLabel}=true, which ends its pin`;
+export const cacheAdvice = `To end the pin of a cache, add the service label ${disposableLabel}=true`;
 
 const toSubject = ({ id, name }: Pick<Service, 'id' | 'name'>, detail: string, step?: NextStep): Subject =>
   serviceSubject({ serviceId: id, name }, detail, step);

@@ -5,11 +5,13 @@ import { hasPin } from '../../../../shared/service-pins.ts';
 import type { AnyAction, Run } from '../../../operations/action.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
+import { protectsData } from '../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { mayNeedPin } from '../../../swarm/services/data/pins/unpinned.ts';
 import { getServiceLock } from '../../../swarm/services/deps.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import type { DeployTransient } from '../../deploy/stacks/deploy.ts';
+import { warnAboutDeployedRelease } from './announce-release.ts';
 import { pinServices, warnAboutUndecidedServices } from './pin-services.ts';
 import type { AutomaticPinDeps } from './validate.ts';
 
@@ -52,8 +54,34 @@ export const withAutomaticPins = (
     const serviceLocks = ids.map(getServiceLock).filter((lock) => run.operation.locks.includes(lock));
     (await run.acquireLocks(serviceLocks, 0))();
     await pinServices(deps, run, clusterId, services);
+  };
+
+  /** @param stack null unless the action deploys a stack file. */
+  const warnAboutRemainingRisks = async (
+    run: Run,
+    clusterId: string,
+    stack: string | null,
+  ): Promise<void> => {
     const cluster = requireCluster(deps.clusters, clusterId);
-    warnAboutUndecidedServices(deps, cluster, listServices(run.operation)).forEach(run.warn);
+    const announced = stack === null ? [] : await warnAboutDeployedRelease(deps, cluster, stack);
+    const subjects = announced.flatMap((warning) => warning.subjects ?? []);
+    const isAnnounced = ({ id }: CachedService): boolean => subjects.some((subject) => subject.id === id);
+    const services = cluster.protection === 'FULL' ? listServices(run.operation) : [];
+    const warnings = [
+      // With the same subjects and no steps, clients show this released warning together with the announcement.
+      ...warnAboutUndecidedServices(deps, cluster, services.filter(isAnnounced)).map((warning) => ({
+        ...warning,
+        subjects: subjects.filter(({ id }) => warning.subjects?.some((other) => other.id === id)),
+        nextSteps: [],
+      })),
+      ...announced,
+      ...warnAboutUndecidedServices(
+        deps,
+        cluster,
+        services.filter((service) => !isAnnounced(service)),
+      ),
+    ];
+    warnings.forEach(run.warn);
   };
 
   return {
@@ -61,10 +89,13 @@ export const withAutomaticPins = (
     execute: async (run, plan, transient) => {
       const secret = await action.execute(run, plan, transient);
       const cluster = deps.clusters.find(run.operation.clusterId ?? '');
-      if (cluster?.protection !== 'FULL') return secret;
-      await updatePins(run, cluster.id, (plan as { detach?: boolean }).detach ?? false).catch(ignoreFailure);
-      const namesInFile = listPinsInFile(transient);
-      if (namesInFile)
+      if (!cluster || !protectsData(cluster)) return secret;
+      const { detach = false, stack = null } = plan as { detach?: boolean; stack?: string };
+      const [isFull, namesInFile] = [cluster.protection === 'FULL', listPinsInFile(transient)];
+      if (isFull) await updatePins(run, cluster.id, detach).catch(ignoreFailure);
+      if (!detach && !run.cancel.aborted)
+        await warnAboutRemainingRisks(run, cluster.id, namesInFile && stack).catch(ignoreFailure);
+      if (isFull && namesInFile)
         await recordStackFile(deps, listServices(run.operation), namesInFile).catch(ignoreFailure);
       return secret;
     },

@@ -18,12 +18,11 @@ const suggestLabel = (text: string, { name }: NamedService, label: string, value
 
 /** @param value of the label: `true`, or the mounts that it applies to. */
 export const suggestDisposable = (service: NamedService, value = 'true'): NextStep =>
-  suggestLabel(
-    `If ${service.name} needs none of this data, mark it as disposable, also in its stack file if it has one`,
-    service,
-    disposableLabel,
-    value,
-  );
+  suggestLabel(`If ${service.name} needs no old data, mark it`, service, disposableLabel, value);
+
+/** The mount stays a placeholder, so that a pasted command cannot give up the data of a whole stack. */
+export const suggestMarking = (stack: string): NextStep =>
+  nextStep('Or mark mounts as disposable or shared, without a change of the file', skep.markMounts(stack));
 
 export const suggestConcurrentWriters = (service: NamedService): NextStep =>
   suggestLabel(
@@ -48,11 +47,17 @@ export const suggestStartFirst = (name: string): NextStep =>
 export const suggestStopFirst = (name: string): NextStep =>
   mutationStep(`Use the order stop-first for ${name}, also in its stack file`, skep.useStopFirst(name));
 
+export const stopFirstInFile = nextStep('Set deploy.update_config.order: stop-first in the stack file');
+
 export const moveDataStep = repeatStep('Move the volumes to other nodes first', '--move-data');
 
 /** @param hosts needed if the change moves the service, because Skep then no longer chooses them by itself. */
 export const suggestKeepingWithData = (name: string, hosts: readonly string[] = []): NextStep =>
   mutationStep(`Keep ${name} with its data`, skep.pinService(name, hosts));
+
+/** Pins each service to the hosts that Skep chooses. */
+export const suggestPinning = (names: readonly string[]): NextStep =>
+  nextStep('To keep the data, pin the running services to it', skep.pinServices(names));
 
 /**
  * Returns no step unless all tasks of the service have their data in named volumes on one node.

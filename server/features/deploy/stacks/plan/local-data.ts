@@ -17,6 +17,7 @@ import type { StacksDeps } from './checks.ts';
 import { diffServiceSpec } from './compare.ts';
 import { warnAboutOrphanedWriters } from './orphaned-writers.ts';
 import type { StackPlan } from './plan-stack.ts';
+import { withStackAdvice } from './stack-advice.ts';
 import { isServiceStep } from './step.ts';
 
 /** @throws Failure if a read fails. Only the changed services with data are read. */
@@ -62,5 +63,5 @@ export const warnOfLeftData = async (
   const warnings = await warnAboutServiceData(deps, cluster, changes, (constraint) =>
     toSpecAdvice(`To keep it there, add ${constraint} to deploy.placement.constraints in the stack file`),
   );
-  return [...warnAboutOrphanedWriters(plan), ...warnings];
+  return [...warnAboutOrphanedWriters(plan), ...withStackAdvice(plan.stack.name, warnings)];
 };

@@ -34,6 +34,7 @@ import { refuseReboundVolumes } from './bound-volumes.ts';
 import type { StacksDeps } from './checks.ts';
 import { warnOfLeftData } from './local-data.ts';
 import { refuseMissingImages } from './missing-images.ts';
+import { warnAboutPlannedRelease } from './next-release.ts';
 import {
   describeOverwrites,
   markOverwrites,
@@ -107,7 +108,11 @@ export const planDeployment = async (
   unlimitedDeps: StacksDeps & LocalDataDeps,
   clusterId: string,
   source: LoadedSource,
-  options: Omit<PlanStackOptions, 'approveCommand' | 'formerContents'> & { baseVersion: number | null },
+  options: Omit<PlanStackOptions, 'approveCommand' | 'formerContents'> & {
+    baseVersion: number | null;
+    /** The deployment then assesses the next release at its end, when the pins are known. */
+    awaitsTasks?: boolean;
+  },
   knownState?: ClusterState,
 ): Promise<DeploymentPlan> => {
   const { stack, missingImages } = source;
@@ -142,6 +147,7 @@ export const planDeployment = async (
   const writtenAt = findLastWritten(history)?.createdAt;
   if (writtenAt && writtenAt < (deps.clusters.find(clusterId)?.createdAt ?? writtenAt))
     for (const step of plan.steps) if (step.does === 'CREATE') step.overwrites = [];
+  const dataWarnings = await warnOfLeftData(deps, clusterId, plan);
   const warnings = [
     ...plan.warnings,
     ...plan.steps
@@ -159,7 +165,8 @@ export const planDeployment = async (
       current,
       fileDrift.newest && indexByName(fileDrift.newest.services),
     ),
-    ...(await warnOfLeftData(deps, clusterId, plan)),
+    ...dataWarnings,
+    ...(options.awaitsTasks ? [] : await warnAboutPlannedRelease(deps, cluster, plan, dataWarnings)),
   ];
 
   const isOverwritten = plan.steps.some(changesService);
