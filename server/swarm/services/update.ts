@@ -1,9 +1,11 @@
 // updateService, the equivalent of `docker service update`. It changes only the fields that are set, and
 // completes when the update has ended. https://docs.docker.com/engine/swarm/services/#update-a-service
 
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
+import { removeMarks } from '../../../shared/mount-marks.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
 import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
@@ -112,6 +114,13 @@ type UpdateRequest = { given: ServiceOptionsInput; edit: SpecEdit | null; envGiv
 const changesSettings = ({ given, edit, envGiven }: UpdateRequest): boolean =>
   Boolean(edit) || envGiven || Object.values(given).some((value) => value !== null);
 
+/** No deployment reverts the edit that `skep stack mark` sends. */
+const changesOnlyMarks = ({ given, edit }: UpdateRequest): boolean =>
+  edit !== null &&
+  given.image === null &&
+  Object.keys(edit.spec).join() === 'Labels' &&
+  isDeepStrictEqual(removeMarks(edit.from), removeMarks(edit.spec));
+
 export const updateServiceMutation = defineMutation('updateService', 'service:write', inputSchema);
 
 export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
@@ -179,7 +188,9 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
     },
     interrupts: isStuck(deps),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
-    writes: (plan, { targets }) => ({ services: { targets, isEdit: changesSettings(plan) } }),
+    writes: (plan, { targets }) => ({
+      services: { targets, isEdit: changesSettings(plan) && !changesOnlyMarks(plan) },
+    }),
     validate: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
       const requested = getPlannedOptions(plan, false);

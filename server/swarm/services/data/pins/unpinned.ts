@@ -142,7 +142,11 @@ const assess = (
   }
   const stored = { spec: toSpecChange({ image, labels }) };
   if (listTasksWithOlderCredentials({ ...read, stored }, deps.registries.list(cluster.id)).length > 0)
-    return toResult('WOULD_RESTART', 'may restart, because its registry credentials were renewed', keepStep);
+    return toResult(
+      'WOULD_RESTART',
+      'may restart, because its registry credentials may have changed since its task started',
+      keepStep,
+    );
   return toResult(null, `has data on ${nodes[0]?.hostname} and no pin`, suggestKeepingWithData(name));
 };
 
