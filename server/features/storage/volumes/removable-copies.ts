@@ -38,10 +38,15 @@ export const listRemovableCopies = (deps: VolumeDeps, ref: VolumeRef): DataRecor
     homes.every((home) => home.nodeId !== nodeId && home.move?.nodeId !== nodeId) &&
     // A global service or a job has its own data on each node.
     (deps.state.service(ref.clusterId, serviceId ?? '')?.mode ?? 'REPLICATED') === 'REPLICATED';
-  return records.filter(
-    (record) =>
-      isStaleCopy(record) || isLeftover(record) || (homes.length === 0 && isUnmounted(deps, record)),
-  );
+  // The record of a replaced machine stays, and has the same hostname as that of its replacement.
+  const hasMachine = ({ hostId, nodeId }: DataRecord): boolean =>
+    Boolean(deps.hosts.find(hostId ?? '') ?? deps.clusters.findByNode(nodeId));
+  return records
+    .filter(hasMachine)
+    .filter(
+      (record) =>
+        isStaleCopy(record) || isLeftover(record) || (homes.length === 0 && isUnmounted(deps, record)),
+    );
 };
 
 /**
