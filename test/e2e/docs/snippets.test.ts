@@ -108,6 +108,7 @@ describe('snippets', () => {
   const typedOutside = [
     'CONTRIBUTING.md ## Set up',
     'docs/development/reference-swarm.md ## Faults and false alarms',
+    'docs/development/testing.md ## The long tests of a change',
     'docs/development/testing.md ## The life of machines',
     'docs/development/testing.md ## The life of a volume',
     'docs/development/testing.md ## One writer for each volume',
@@ -203,6 +204,7 @@ describe('names in the documents', () => {
         'test/e2e/node-faults/game.long.real.test.ts',
         'test/e2e/one-writer/one-writer.long.real.test.ts',
         'test/e2e/volumes/volumes.slow.test.ts',
+        'test/affected/plan-run.ts',
         'test/suites.config.ts',
         'test/support/booted-machine.ts',
         'test/support/postgres-setup.ts',

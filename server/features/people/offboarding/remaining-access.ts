@@ -14,14 +14,8 @@ import { listClusterSettings, listReceivers, readAuthors } from './list-integrat
 import { listSecrets } from './list-secrets.ts';
 
 /** Keys that have ended count too, because what they created outlives them. */
-const collectCreators = ({ apiKeys }: OffboardingDeps, holder: Holder): Map<string, Holder> => {
-  const creators = new Map([[holder.id, holder]]);
-  const keys = apiKeys.list();
-  // The iterator of a map also visits the entries that are added meanwhile.
-  for (const id of creators.keys())
-    for (const key of keys) if (key.createdById === id) creators.set(key.id, key);
-  return creators;
-};
+const collectCreators = ({ apiKeys }: OffboardingDeps, holder: Holder): Map<string, Holder> =>
+  new Map([holder, ...apiKeys.listCreatedBy(holder.id)].map((creator) => [creator.id, creator]));
 
 /** The result includes items that the caller may not see. Those that can create others come first. */
 export const listRemainingAccess = async (
