@@ -1,10 +1,13 @@
 // Keeps the pins of fully protected clusters up to date, whoever changes their services.
 
+import { getHostClusterId, type Host } from '../../../hosts/host.ts';
 import type { Operation } from '../../../operations/operation.ts';
+import { ignoreFailure } from '../../../platform/failure.ts';
 import { createLoop } from '../../../platform/loop.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import { isHomeRecord } from '../../../swarm/services/data/locate-data.ts';
 import { mayNeedPin } from '../../../swarm/services/data/pins/unpinned.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import type { Stop } from '../../deps.ts';
@@ -26,6 +29,20 @@ const isBusy = (operations: readonly Operation[], name: string): boolean =>
       traits?.wholeCluster !== undefined ||
       targets.some((target) => target.kind === 'SERVICE' && target.name.toLowerCase() === name.toLowerCase()),
   );
+
+/** A reinstalled agent may now confirm its folders, and the inventory asks for them after a read of their service. */
+const recheckFolders = async (
+  { clusters, dataTracker, services }: AutomaticPinDeps,
+  host: Host,
+): Promise<void> => {
+  const cluster = clusters.find(getHostClusterId(host) ?? '');
+  if (cluster?.protection !== 'FULL') return;
+  const serviceIds = dataTracker
+    .listInCluster(cluster.id)
+    .filter((record) => isHomeRecord(record) && record.hostId === host.id)
+    .flatMap(({ kind, isShared, serviceId }) => (kind === 'BIND' && isShared === null && serviceId) || []);
+  for (const id of new Set(serviceIds)) await services.one(cluster.id, id).catch(ignoreFailure);
+};
 
 export const startAutomaticPins = (deps: AutomaticPinDeps & Pick<Platform, 'log'>): Stop => {
   const { clusters, state, pins, automaticPins, clock, log } = deps;
@@ -97,6 +114,10 @@ export const startAutomaticPins = (deps: AutomaticPinDeps & Pick<Platform, 'log'
   const unsubscribers = [state.onChange(wake), pins.onChange(wake)];
   clusters.onChange(wake);
   deps.dataTracker.onChange(wake);
+  deps.hosts.onChange((host, before) => {
+    if (host.status === 'CONNECTED' && before?.status !== 'CONNECTED')
+      recheckFolders(deps, host).catch(onError);
+  });
   loop.start(run);
   return () => {
     for (const unsubscribe of unsubscribers) unsubscribe();

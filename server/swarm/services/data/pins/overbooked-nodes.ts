@@ -10,7 +10,7 @@ import { serviceSubject, withMessage } from '../../../../platform/finding.ts';
 import { type NextStep, nextStep } from '../../../../platform/next-step.ts';
 import { skep } from '../../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../clusters/cluster.ts';
-import { hasLocalData } from '../../../nodes/impact/local-data.ts';
+import { needsItsData } from '../../../nodes/impact/local-data.ts';
 import { getTaskRequirements } from '../../../tasks/task-requirements.ts';
 import { hasNotEnded, isEnding, type Task } from '../../../tasks/tasks.ts';
 import type { CachedService, SwarmState } from '../../state.ts';
@@ -21,7 +21,7 @@ type State = Pick<SwarmState, 'services' | 'tasks'>;
 type Deps = { hosts: Pick<Hosts, 'find'>; state: State };
 type Reservation = { service: CachedService; task: Task; nanoCpus: number; memoryBytes: number };
 
-export type OverbookedNode = {
+type OverbookedNode = {
   node: ObservedNode;
   jobNames: string[];
   /** Swarm rejects only tasks with a reservation. These services have such a task on the node. */
@@ -102,7 +102,7 @@ export const checkOverbookedNodes = (
     });
     const subjects = overbooked.services
       .filter((service) =>
-        hasLocalData({ mounts: listCachedMounts(service, deps.state.tasks(cluster.id, service.id)) }),
+        needsItsData({ mounts: listCachedMounts(service, deps.state.tasks(cluster.id, service.id)) }),
       )
       .map(({ id, name }) =>
         serviceSubject({ serviceId: id, name }, 'may restart, and without a pin on another node'),
