@@ -56,6 +56,7 @@ describe.skipIf(browserSkipReason)(`a shared node in the console${browserSkipRea
     await dialog.getByRole('button', { name: 'Withdraw my request' }).click();
     await dialog.getByText(/stays drained/).waitFor();
     await confirmAction(dialog, 'Withdraw', 'patched');
+    await fixture.page.getByText(`Withdrew your request for ${node}`).waitFor();
     await fixture.page.getByRole('button', { name: 'Add my request' }).waitFor();
     expect(await readNode()).toMatchObject({
       availability: 'DRAIN',

@@ -99,8 +99,7 @@ export const assertExpectedValues = (
     mismatches.map(({ text }) => text),
     3,
   );
-  const history = skep.showNodeHistory(first.id);
   throw new Failure('PRECONDITION_FAILED', message, 'read the node again, then decide', {
-    nextSteps: [viewStep('See who changed it, then decide again', history)],
+    nextSteps: [viewStep('Look at the node again, then decide', skep.inspectNode(first.id))],
   });
 };

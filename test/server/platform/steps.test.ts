@@ -78,7 +78,7 @@ const callers = (['viewer', 'operator', 'admin', 'owner'] as const).flatMap((rol
 
 /** No release stored these steps as text, so the frozen parser does not know them. */
 const storedCommands = commands.filter(({ command }) =>
-  /^skep (?!stack (?:revoke|mark) |dismiss )/.test(command),
+  /^skep (?!stack (?:revoke|mark) |dismiss |node activate )/.test(command),
 );
 
 describe.each(storedCommands)('$command', (command) => {

@@ -32,16 +32,18 @@ export const AvailabilityRequestsSection = ({ node }: { node: NodeDetails }) => 
   const hasOwn = requests.some(({ isOwn, action }) => isOwn && action !== 'rollMaintenance');
   return (
     <Section title="Who keeps it out of service">
-      {requests.map(({ availability, actor, reason, requestedAt }) => (
-        <p key={`${requestedAt}:${actor.name}`} className="small">
-          {describeNodeChange({ new: availability, actor })} <Timestamp at={requestedAt} />
-          {reason && (
-            <>
-              : <q className="long">{reason}</q>
-            </>
-          )}
-        </p>
-      ))}
+      <div className="requests">
+        {requests.map(({ availability, actor, reason, requestedAt }) => (
+          <p key={`${requestedAt}:${actor.name}`} className="small">
+            {describeNodeChange({ new: availability, actor })}, <Timestamp at={requestedAt} />
+            {reason && (
+              <>
+                : <q className="long">{reason}</q>
+              </>
+            )}
+          </p>
+        ))}
+      </div>
       <Button
         disabledReason={checkPermission('node:availability')}
         onClick={() =>

@@ -149,7 +149,18 @@ export const createNodeAction = (
       availability: name === 'pause' ? 'PAUSE' : 'ACTIVE',
       withdraw: name === 'withdraw',
     } as const;
-    return createAction(request, SetNodeAvailabilityDocument, { ...input, ...change, expected }, details);
+    const action = createAction(
+      request,
+      SetNodeAvailabilityDocument,
+      { ...input, ...change, expected },
+      details,
+    );
+    if (name !== 'withdraw') return action;
+    const { subject } = details;
+    return {
+      ...action,
+      phrases: { base: `withdraw ${subject}`, doing: `withdrawing ${subject}`, done: `withdrew ${subject}` },
+    };
   }
   return createAction(request, documents[name], { ...input, expected }, details);
 };
