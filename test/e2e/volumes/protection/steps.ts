@@ -77,7 +77,7 @@ export const steps = {
     return { text: `while ${getHostname(failed)} is Down, ${unlabelled.text}, then ${labelled.text}` };
   },
   /** No later request of the round may give the replicated service a task. */
-  deleteVolume: async (round) => {
+  deleteVolume: async (round): Promise<StepResult> => {
     const service = at(round.services, 0);
     await powerOn(round);
     const stopped = await send(round, () => [setReplicas(service, 0)]);

@@ -1,5 +1,6 @@
 // The rules that keep a second task off pinned data: pins for ties, the limit of replicas, and the order start-first.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { writeRow } from '../../../../e2e/volumes/lab.ts';
 import { at } from '../../../../support/at.ts';
 import type { AutomaticPinFixture } from '../../../../support/automatic-pins.ts';
 import { startAutomaticPinFixture } from '../../../../support/automatic-pins.ts';
@@ -40,6 +41,8 @@ describe(`a service that its own constraint ties to a node (${enginesLabel})`, (
   });
 
   it('follows a new constraint from Skep, which is refused only for its data', async () => {
+    // An empty volume does not count as left behind, so there would be no move to accept.
+    writeRow(at(swarm.system.members, 1), 'row', 'tied_data');
     const input = { service: 'tied', constraints: [on(second)] };
     const { message } = await swarm.refuse('updateService', input);
     expect(message).toMatch(/without its data/);
