@@ -2,7 +2,7 @@
 import { formatNames } from '../../../../shared/format-names.ts';
 import { kindLabel } from '../../../../shared/kind-settings.ts';
 import { listTemporaryChanges } from '../../../../shared/temporary-changes.ts';
-import { mutationStep, nextStep } from '../../../platform/next-step.ts';
+import { mutationStep, nextStep, stepView, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
@@ -94,6 +94,7 @@ const detectMissingBackups = (
       next: nextStep(
         `Set up a backup (${recipe}), and name its service in a label`,
         skep.labelService(first.name, backupLabel, 'BACKUP_SERVICE'),
+        stepView('SERVICE_EDITOR', first.name),
       ),
       alternative: mutationStep(
         `If something outside the swarm backs up ${first.name}, say so`,
@@ -107,7 +108,7 @@ const detectMissingBackups = (
 const explainRemovedBackup = ({ service, name }: Declaration): Explanation => ({
   cause: `its label ${backupLabel} names ${name}, but the cluster has no such service`,
   next: nextStep(`Deploy ${name} again (${recipe})`),
-  alternative: nextStep(
+  alternative: viewStep(
     'If something else backs it up, name that service, or write external',
     skep.labelService(service.name, backupLabel, 'BACKUP_SERVICE'),
   ),

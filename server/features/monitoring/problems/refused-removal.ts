@@ -30,6 +30,8 @@ export const reviseRefusedRemoval = (
         replacementId: '',
         ...(node.role === 'MANAGER' && { role: node.role }),
       }),
+      // The console offers the replacement beside this form, which shows the refusal and takes an override.
+      step.view,
     );
   const text = `${step.text} (this needs an override, because data stays on ${node.hostname}: ${data})`;
   const command = `${removal.command} --override protected-data --reason REASON`;
