@@ -34,8 +34,6 @@ type ChangeQuery = {
   take: number;
 };
 
-export type NodeChangeHistory = ReturnType<typeof createNodeChangeHistory>;
-
 const toEntry = (row: Omit<Row, 'at'> & { at: string }): NodeChangeEntry => ({
   ...redact(JSON.parse(row.changeJson) as Change),
   seq: row.seq,
