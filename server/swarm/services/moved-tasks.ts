@@ -93,16 +93,11 @@ export const listTasksWithOlderSavedCredentials = (
     : [];
 };
 
-/** These need no login, or have one that lasts. Others, such as ECR, GitHub and GitLab, give each pipeline a new token. */
-const registriesWithStableLogin = new Set([
-  'docker.io',
-  'docker.elastic.co',
-  'lscr.io',
-  'mcr.microsoft.com',
-  'public.ecr.aws',
-  'quay.io',
-  'registry.k8s.io',
-]);
+/**
+ * Amazon, Azure, Google, GitHub and GitLab give each pipeline a new token. Other logins mostly last, and to suspect them
+ * would cost ordinary services their pins.
+ */
+const tokenRegistries = /\.dkr\.ecr\.|\.azurecr\.io$|\bgcr\.io$|\.pkg\.dev$|^ghcr\.io$|\bgitlab\b/;
 
 /**
  * Lists the tasks that any change of placement may replace, because the service may have newer credentials than they do,
@@ -113,9 +108,9 @@ export const listTasksWithOlderCredentials = (
   saved: readonly SavedCredentials[],
 ): Task[] => {
   const { service, stored } = read;
-  const hasStableLogin = registriesWithStableLogin.has(getImageRegistry(getServiceImage(stored.spec).image));
+  const usesTokens = tokenRegistries.test(getImageRegistry(getServiceImage(stored.spec).image));
   const older =
-    service.canRollBack && !hasStableLogin
+    service.canRollBack && usesTokens
       ? listOlderTasks(read)
       : listTasksWithOlderSavedCredentials(read, saved);
   // Swarm would already have replaced a moved task whose credentials differ.

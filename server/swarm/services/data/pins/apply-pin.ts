@@ -111,7 +111,7 @@ export const applyPinToSpec = (
     if (!restartsTask(requireCluster(deps.clusters, clusterId), read, written))
       return overwritePreviousPin(deps, run, clusterId, written, hostCount);
     // Another write would end the update for Swarm and the agents, and can leave the new task pending for good.
-    run.warn(toRestartedWarning(read.service));
+    run.warn(toRestartedWarning(read));
     await awaitTasks(deps, run, target, { clusterId, deadlineSeconds: restartDeadlineSeconds }, read);
     const restarted = await readWritten();
     if (restarted && !findOpenUpdate(restarted))

@@ -11,31 +11,39 @@ import type { ServiceRead } from '../../read.ts';
 import type { Service } from '../../swarm-service.ts';
 import type { PinDeps } from './resolve.ts';
 
+/** The task after the restart has the pin's placement, so docker would replace it again when it drops the pin. */
+const adviseOnStackFile = ({ service, stored }: ServiceRead): NextStep[] =>
+  getStackName(service) === null || hasPin(stored.spec)
+    ? []
+    : [
+        nextStep(
+          `If docker deploys its stack, add the constraint ${toPinConstraint(service.name)} to the stack file. Otherwise, the next deployment with new credentials restarts it without its pin`,
+        ),
+      ];
+
 export const warnOfRestart = (
   { registries }: PinDeps,
   clusterId: string,
   read: ServiceRead,
 ): (Warning & { title: string })[] => {
   if (listTasksWithOlderCredentials(read, registries.list(clusterId)).length === 0) return [];
-  const { service, stored } = read;
-  const addToFile = nextStep(
-    `If docker deploys its stack, add the constraint ${toPinConstraint(service.name)} to the stack file. Otherwise, the next deployment with new credentials restarts it without its pin`,
-  );
+  const { service } = read;
   return [
     withMessage({
       code: 'MAY_RESTART',
       target: service.id,
       title: `Docker may restart ${service.name}, because its registry credentials may have changed since its task started`,
-      nextSteps: getStackName(service) === null || hasPin(stored.spec) ? [] : [addToFile],
+      nextSteps: adviseOnStackFile(read),
     }),
   ];
 };
 
-export const toRestartedWarning = ({ id, name }: Service): Warning =>
+export const toRestartedWarning = (before: ServiceRead): Warning =>
   withMessage({
     code: 'CREDENTIALS_RESTART_TASKS',
-    target: id,
-    title: `Docker restarts ${name}, because its registry credentials or ports have changed since its task started`,
+    target: before.service.id,
+    title: `Docker restarts ${before.service.name}, because its registry credentials or ports have changed since its task started`,
+    nextSteps: adviseOnStackFile(before),
   });
 
 /** Only the services that publish a port are named. A problem reports any change that Docker has ignored. */

@@ -142,6 +142,7 @@ it.each<[title: string, situation: Situation, change: object | null]>([
     add,
   ],
   ['it has a private image, and its last write replaced the task', { image: ecrImage, ...released }, add],
+  ['it has its own registry, and was deployed again', { image: '10.0.0.1:5000/db:1', ...rewritten }, add],
   ['it has an image of Docker Hub, and was deployed again', rewritten, add],
 
   ['its own constraint ties it', { constraints: [tie] }, { ...add, tie }],

@@ -58,8 +58,9 @@ afterAll(() => swarm?.system.stop());
 
 it('leaves a service unpinned that docker may have given a new token, and warns before a pin restarts it', async () => {
   // Nothing listens there, so the node uses the image that it has.
-  const Image = '127.0.0.1:1/db:1';
-  await callDocker(worker, 'POST', '/images/bb:1/tag?repo=127.0.0.1:1/db&tag=1');
+  await worker.exec?.(['sh', '-c', 'echo 127.0.0.1 gitlab.test >> /etc/hosts']);
+  const Image = 'gitlab.test:1/db:1';
+  await callDocker(worker, 'POST', '/images/bb:1/tag?repo=gitlab.test:1/db&tag=1');
   const taskId = await createDatabase('private', { container: { Image } });
   // This is what `docker stack deploy --with-registry-auth` sends for an unchanged service.
   const { Spec, Version } = await swarm.inspect('private');
