@@ -17,10 +17,9 @@ export const checkDeployment = async (
   input: DeployStackInput,
   options: ActionOptions,
 ): Promise<OperationFieldsFragment | null> => {
-  const mayContradictPin = steps.some(({ changes }) =>
-    changes.some(({ path }) => path.includes('Constraints')),
-  );
-  const mayRiskData = mayContradictPin || clusterWarnings.some(requiresConfirmation);
+  // Only the dry run knows whether a service contradicts its pin, starts on a deleted volume or makes room for another.
+  const changesService = steps.some(({ kind, action }) => kind === 'SERVICE' && action !== 'KEEP');
+  const mayRiskData = changesService || clusterWarnings.some(requiresConfirmation);
   if (!mayRiskData && input.deadlineSeconds == null) return null;
   try {
     const { operation } = await performAction(session, DeployStackDocument, input, {

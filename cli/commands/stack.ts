@@ -154,13 +154,15 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
           ? await checkDeployment(session, plan, { ...input, detach, deadlineSeconds }, options)
           : null;
         const refusal = dryRun?.failure?.code === 'PROTECTED_DATA' ? dryRun : null;
-        const deadlineWarnings = dryRun?.warnings.filter(({ code }) => code === 'DEADLINE_TOO_SHORT') ?? [];
+        // `printWarnings` leaves out those that the plan has too.
+        const addedWarnings =
+          dryRun?.warnings.filter(({ code }) => ['DEADLINE_TOO_SHORT', 'LOCAL_DATA'].includes(code)) ?? [];
         if (session.format === 'json') session.out(formatJson(plan));
         else {
           for (const line of formatStackWarnings(plan)) session.err(line);
           printWarnings(
             session,
-            refusal ? listWarningsToPrint(refusal) : [...(plan.clusterWarnings ?? []), ...deadlineWarnings],
+            refusal ? listWarningsToPrint(refusal) : [...(plan.clusterWarnings ?? []), ...addedWarnings],
           );
           session.out(formatStackPlan(plan));
         }

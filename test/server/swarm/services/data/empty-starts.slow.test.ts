@@ -1,4 +1,6 @@
 // A service does not start unnoticed on a deleted volume, beside that of its old stack, or on an anonymous one.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../../support/at.ts';
 import { type DataSwarm, findWarning, listCommands, startDataSwarm } from '../../../../support/data-swarm.ts';
@@ -112,7 +114,13 @@ it('warns without protection, and takes a volume that Skep has pruned as given u
   const preview = await swarm.dryRun('scaleService', toScale('reset_db', 1));
   expect(preview.state).toBe('SUCCEEDED');
   expect(findWarning(preview, 'LOCAL_DATA').title).toBe('reset_db would start without its data');
+  const file = join(swarm.system.dir, 'reset.yml');
+  writeFileSync(file, at(toStack('reset', ['db']).files, 0).content);
+  const planWithCli = () => createAdminCli(swarm.system)(`stack deploy -c ${file} reset --dry-run`);
+  const err = expect.stringContaining('skep service accept-move reset_db');
+  expect(await planWithCli()).toMatchObject({ code: 0, err });
   await swarm.succeed('updateCluster', { protection: 'DATA' });
+  expect(await planWithCli()).toMatchObject({ code: 3, err });
 
   await swarm.succeed('removeService', { service: 'reset_queue' });
   const prune = { cluster: undefined, hosts: [worker.hostId] };
