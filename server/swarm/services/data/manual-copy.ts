@@ -82,6 +82,8 @@ export const findFilledVolumes = (
   data: readonly LocalData[],
   nodeId: string,
 ): DataRecord[] => {
+  // A volume is no copy of itself.
+  if (data.some((item) => item.nodeId === nodeId)) return [];
   const filled = data.flatMap(
     ({ source }) =>
       records.find((record) => record.wasFilled && record.nodeId === nodeId && record.source === source) ??

@@ -147,7 +147,7 @@ operationMutation(rotateConfigMutation, {
 
 operationMutation(acceptDataMoveMutation, {
   description:
-    'Accepts that a service has moved away from its data: from now on, the data of the service is that on the nodes where its tasks run. Before a task starts, it gives up the data on a host that was replaced or forgotten. It also gives up volumes that were deleted outside Skep, even those of a removed service, and ends the problem STACK_RENAMED. With `to`, it accepts a copy that you made while the service was stopped, also before a task starts on it, and the source becomes a stale copy. Nothing is copied or deleted. NOT_FOUND: it has not moved, or there is no copy. IN_USE: the source is still in use. Safety check: LOCAL_DATA (the copy is empty, or its size differs). Warnings: COPY_NOT_COMPARED, NOT_PINNED.',
+    'Accepts that a service has moved away from its data: from now on, the data of the service is that on the nodes where its tasks run. Before a task starts, it gives up the data on a host that was replaced or forgotten. It also gives up volumes that were deleted outside Skep, even those of a removed service, and ends the warning about a renamed stack. With `to`, it accepts a copy that you made while the service was stopped, also before a task starts on it, and the source becomes a stale copy. Nothing is copied or deleted. NOT_FOUND: it has not moved, or there is no copy. IN_USE: the source is still in use. Safety check: LOCAL_DATA (the copy is empty, or its size differs). Warnings: COPY_NOT_COMPARED, NOT_PINNED.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     service: t.id({ required: true, description: 'Id or exact name.' }),
