@@ -22,9 +22,10 @@ export const removeAutomaticPin = async (
   const pin = deps.pins.find(clusterId, name);
   const read = await readTarget(deps, plan, target);
   const hasConstraint = read !== null && hasPin(read.stored.spec);
-  // Without its label, a stack file that has the constraint would deploy a service that finds no node.
-  const mayBeInFile = pin?.outsideSpec !== undefined && (read === null || hasConstraint);
   const overwritesPrevious = read !== null && mustOverwritePreviousPin(deps, read, plan);
+  // Without its label, a stack file that has the constraint would deploy a service that finds no node.
+  const mayBeInFile =
+    pin?.outsideSpec !== undefined && (read === null || hasConstraint || overwritesPrevious);
   // Docker may still roll the service back to the spec with the constraint.
   const mayReturn = !hasConstraint && !overwritesPrevious && hasPin(read?.stored.previous ?? {});
   // With the labels first, Swarm would stop the tasks.
