@@ -1,11 +1,11 @@
-// `skep audit`: lists, follows and verifies the audit log.
+// `skep audit`: lists and follows the audit log.
 
 import { type Command, Option } from 'commander';
 import { toSingleLine } from '../../shared/printable.ts';
 import { toActionFilter } from '../action-filter.ts';
 import { usageError } from '../cli-error.ts';
 import { formatTargets } from '../cli-wording.ts';
-import { addSubcommand, type CliRuntime, noOptions, parseGuards } from '../command.ts';
+import { addSubcommand, type CliRuntime, parseGuards } from '../command.ts';
 import {
   ApiKeysDocument,
   type AuditFilter,
@@ -14,7 +14,6 @@ import {
   EventCursorDocument,
   type JoinTokenRole,
   NodeDetailsDocument,
-  VerifyAuditDocument,
 } from '../generated/documents.ts';
 import { lacksMachineFilter } from '../older-server.ts';
 import {
@@ -25,12 +24,12 @@ import {
   readLastRecords,
   toSummaryFilter,
 } from '../output/audit-summary.ts';
-import { formatError } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
 import { type Column, formatValue, printList } from '../output/print.ts';
 import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { collectList, collectText, parseEnum, parsePositiveCount, parseTime } from '../values.ts';
+import { addAuditVerify } from './audit-verify.ts';
 
 const defaultCount = 50;
 
@@ -267,38 +266,5 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand(
-    runtime,
-    audit,
-    'verify',
-    {
-      summary: 'Verify that the audit log is complete and unchanged',
-      examples: ['audit verify', 'audit verify --format json'],
-    },
-    noOptions,
-    async (session) => {
-      const { verifyAudit: result } = await session.request(VerifyAuditDocument, {});
-      if (session.format === 'json') session.out(JSON.stringify(result, null, 2));
-      else if (!session.quiet) {
-        session.out(`Checked ${result.checked} records and ${result.signedHeads} signed heads.`);
-        for (const { hostName, held, contradiction } of result.witnesses)
-          session.out(
-            contradiction
-              ? `Witness ${hostName}: contradicts record ${contradiction.seq}`
-              : `Witness ${hostName}: ${held} heads, all match`,
-          );
-        if (result.ok) session.out('The audit log is complete and unchanged.');
-      }
-      if (!result.ok)
-        session.err(
-          formatError(
-            'HISTORY_CHANGED',
-            result.fault
-              ? `record ${result.fault.seq}: ${result.fault.message}`
-              : 'the audit log does not match',
-          ),
-        );
-      return result.ok ? 'succeeded' : 'failed';
-    },
-  );
+  addAuditVerify(runtime, audit);
 };

@@ -23,7 +23,7 @@ const identify = (reads: readonly Read[], sent?: string): string | undefined => 
       nodes: new Map(),
     };
     const observation = { swarm: toSwarm(read), nodes: read.role ? [{ id: 'new', role: read.role }] : [] };
-    tracker.observe(before as Cluster, observation as unknown as Observation, toDate(read.at));
+    tracker.observe(before as unknown as Cluster, observation as unknown as Observation, toDate(read.at));
     if (previous && previous.token !== read.token) rotatedAt = toDate(read.at);
   });
   return tracker.identify('new', sent);

@@ -18,7 +18,7 @@ let perform: Perform;
 let cluster: string;
 let api: EngineApi;
 
-const succeed = async (mutation: string, input: object): Promise<void> =>
+const succeed = async (mutation: string, input: Record<string, unknown>): Promise<void> =>
   expect(await perform(mutation, input)).toMatchObject({ state: 'SUCCEEDED' });
 const getHost = (index: number) => at(system.members, index).host;
 const readToken = async (): Promise<string> => (await api.get('/swarm')).JoinTokens.Worker;
