@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
+import { namesDatabase } from '../../shared/database-names.ts';
 import { toLabelMap } from '../../shared/labels.ts';
 import type { MarkKind } from '../../shared/mount-marks.ts';
 import { isMarkable, markKinds, readMarks, withMarks } from '../../shared/mount-marks.ts';
@@ -13,7 +14,9 @@ import type { StackMarksQuery } from '../generated/documents.ts';
 import { StackMarksDocument, UpdateServiceDocument } from '../generated/documents.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { mayAskUser, requireConfirmation } from '../review-change.ts';
+import type { ActionOptions } from '../run-action.ts';
 import { runActionForEach } from '../run-sequence.ts';
+import type { Session } from '../session.ts';
 
 type Service = NonNullable<StackMarksQuery['stacks']>[number]['services'][number];
 type Options = { disposable?: boolean; shared?: boolean; clear?: boolean; all?: boolean };
@@ -24,6 +27,9 @@ const listSources = ({ mounts, labels }: Service): string[] => [
     ...Object.values(readMarks(toLabelMap(labels))).flat(),
   ]),
 ];
+
+const isDatabase = ({ image, mounts }: Service, source: string): boolean =>
+  namesDatabase(image, source, ...mounts.flatMap((mount) => (mount.source === source ? mount.target : [])));
 
 const normalize = (source: string): string => posix.normalize(source).replace(/(.)\/$/, '$1');
 
@@ -71,7 +77,30 @@ const planEdit = (service: Service, sources: readonly string[], kind: MarkKind |
     );
   const pickChanged = (labels: Record<string, string>) =>
     Object.fromEntries(Object.entries(labels).filter(([key]) => before[key] !== after[key]));
-  return { sources, from: { Labels: pickChanged(before) }, spec: { Labels: pickChanged(after) } };
+  return { service, sources, from: { Labels: pickChanged(before) }, spec: { Labels: pickChanged(after) } };
+};
+
+/** A wrong mark loses data at the next release, so a script must confirm `--all` too. */
+const reviewMarks = async (
+  session: Session,
+  edits: readonly { service: Service; sources: readonly string[] }[],
+  kind: MarkKind,
+  options: Options & ActionOptions,
+): Promise<void> => {
+  const print = (line: string): void => session.err(toSingleLine(line));
+  let isRisky = false;
+  for (const { service, sources } of edits) {
+    print(`Marking as ${kind} in ${service.name}: ${sources.join(', ')}`);
+    const databases = sources.filter((source) => isDatabase(service, source));
+    if (databases.length > 0)
+      print(
+        `Warning: ${formatList(databases)} may hold a database, and Skep will let ${service.name} start on any node`,
+      );
+    if (service.pin?.isAutomatic) print(`Warning: the pin of ${service.name} ends if it has no other data`);
+    isRisky ||= databases.length > 0 || Boolean(service.pin?.isAutomatic);
+  }
+  if (options.dryRun || options.yes) return;
+  if (options.all || (isRisky && mayAskUser(session, options))) await requireConfirmation(session);
 };
 
 export const addStackMark = (runtime: CliRuntime, stack: Command): void => {
@@ -93,7 +122,10 @@ export const addStackMark = (runtime: CliRuntime, stack: Command): void => {
         .option('--disposable', 'the services need no old data in these mounts')
         .option('--shared', 'every node has the same data in these mounts')
         .option('--clear', 'remove the marks, so that the mounts are protected again')
-        .option('-a, --all', 'every mount with data that no pin keeps; with --clear, every marked mount'),
+        .option(
+          '-a, --all',
+          'every mount without a pin, except known databases; with --clear, every marked mount',
+        ),
     async (session, [name = '', ...mounts], options) => {
       if ([options.disposable, options.shared, options.clear].filter(Boolean).length !== 1)
         throw usageError('Use exactly one of --disposable, --shared and --clear.');
@@ -112,7 +144,13 @@ export const addStackMark = (runtime: CliRuntime, stack: Command): void => {
       const named = names.flatMap((item) => findSources(name, services, item));
       const selectSources = (service: Service): string[] => {
         if (!options.all) return listSources(service).filter((source) => named.includes(source));
-        return kind === null ? listSources(service) : [...(service.unpinnedData?.mounts ?? [])];
+        if (kind === null) return listSources(service);
+        const unpinned = service.unpinnedData?.mounts ?? [];
+        for (const source of unpinned.filter((item) => isDatabase(service, item)))
+          session.err(
+            toSingleLine(`Skipped: ${source} of ${service.name} looks like a database. Name it to mark it`),
+          );
+        return unpinned.filter((source) => !isDatabase(service, source));
       };
       const edits = new Map(
         services.flatMap((service) => {
@@ -121,10 +159,7 @@ export const addStackMark = (runtime: CliRuntime, stack: Command): void => {
         }),
       );
       if (edits.size === 0 && !session.quiet) session.err('Nothing changed.');
-      for (const [service, { sources }] of kind === null ? [] : edits)
-        session.err(toSingleLine(`Marking as ${kind} in ${service}: ${sources.join(', ')}`));
-      if (edits.size > 0 && kind && options.all && !options.dryRun && mayAskUser(session, options))
-        await requireConfirmation(session);
+      if (kind !== null && edits.size > 0) await reviewMarks(session, [...edits.values()], kind, options);
       return runActionForEach(session, UpdateServiceDocument, [...edits.keys()], options, (service) => ({
         cluster,
         service,

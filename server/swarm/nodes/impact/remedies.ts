@@ -47,7 +47,9 @@ export const suggestStartFirst = (name: string): NextStep =>
 export const suggestStopFirst = (name: string): NextStep =>
   mutationStep(`Use the order stop-first for ${name}, also in its stack file`, skep.useStopFirst(name));
 
-export const stopFirstInFile = nextStep('Set deploy.update_config.order: stop-first in the stack file');
+export const stopFirstInFile = nextStep(
+  'Set deploy.update_config.order: stop-first, and deploy only that change first',
+);
 
 export const moveDataStep = repeatStep('Move the volumes to other nodes first', '--move-data');
 

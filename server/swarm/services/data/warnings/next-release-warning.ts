@@ -1,5 +1,6 @@
 // Announces with a deployment what a protected cluster will refuse in the next release of the stack.
 
+import { namesDatabase } from '../../../../../shared/database-names.ts';
 import { formatNames } from '../../../../../shared/format-names.ts';
 import { maxSubjects } from '../../../../../shared/max-subjects.ts';
 import { followsPin } from '../../../../../shared/service-pins.ts';
@@ -83,7 +84,9 @@ const describeRisks = (
   );
   const droppedPaths = [...new Set(dropped.flatMap(({ path }) => path ?? []))];
   const label = `${disposableLabel}=${[service.disposable ?? [], missedPaths, droppedPaths].flat().join() || 'true'}`;
-  const labelStep = nextStep(`If disposable, add to deploy.labels: ${label}`);
+  const labelStep = namesDatabase(fields.image, ...missedPaths, ...droppedPaths)
+    ? undefined
+    : nextStep(`If disposable, add to deploy.labels: ${label}`);
   const subject = { serviceId: service.id, name: service.name };
   return [
     contested.length > 0 &&
@@ -119,8 +122,9 @@ export const warnAboutNextRelease = async (
   const withData = services
     .map(({ service }) => service)
     .filter(({ mounts }) => mounts.some(({ holdsData }) => holdsData));
+  const tests = withData.map(createEligibilityTest);
   const resources = await deps.workload.readResources(
-    { nodes: active, tasks: [] },
+    { nodes: active.filter((node) => tests.some((isEligible) => isEligible(node))), tasks: [] },
     withData.map((service) => ({ ...service, image: null })),
   );
   const anonymousData = deps.dataTracker.listAnonymousData(cluster.id);
@@ -139,7 +143,8 @@ export const warnAboutNextRelease = async (
       item.replicas === 0
         ? []
         : [...selectAnonymousData(anonymousData, service), ...listAnonymousMounts(item)];
-    const risks = { missed: getsPin ? [] : missed, contested, dropped };
+    // With stop-first, the service gets its pin, or the deployment of that order announces the rest.
+    const risks = { missed: getsPin || contested.length > 0 ? [] : missed, contested, dropped };
     return { item, name: service.name, ...risks, subjects: describeRisks(item, risks) };
   });
   const atRisk = assessed
@@ -154,7 +159,7 @@ export const warnAboutNextRelease = async (
   const nextSteps = [
     pinnable.length > 0 && suggestPinning(getNames(pinnable)),
     atRisk.some((entry) => entry.missed.length > 0 && !pinnable.includes(entry)) &&
-      nextStep('To keep data that a pin cannot, use network storage or a constraint that names its node'),
+      nextStep('Where a pin is not possible, use network storage or a constraint that names one node'),
     atRisk.some(({ dropped }) => dropped.length > 0) &&
       nextStep('To keep the data of an anonymous volume, use a named volume at that path'),
     missed.some(({ kind }) => kind === 'BIND') &&

@@ -39,6 +39,14 @@ it('announces start-first and an anonymous volume in a dry run and in a detached
     );
 });
 
+it('lets the release through once the order stop-first is deployed', async () => {
+  const order = { update_config: { order: 'start-first', monitor: '1s' } };
+  await swarm.deploy('order', database('1', order), withVolume);
+  await swarm.deploy('order', database('1'), withVolume);
+  await swarm.deploy('order', database('2'), withVolume);
+  expect(await swarm.isPinned('order_db')).toBe(true);
+});
+
 it('restarts no task, and is no release for the rollback of a service', async () => {
   await swarm.deploy('cache', database('1'), withVolume);
   await swarm.deploy('cache', database('2'), withVolume);

@@ -39,6 +39,7 @@ describe('an ordinary stack in a protected cluster', () => {
         expect.stringContaining('may refuse the next release'),
       ]);
       expect(err).toMatch(/ordinary_edge .*deploy\.labels: skep\.disposable-volumes=\/acme\.json\n/);
+      expect(err).not.toContain('=/var/lib/mysql');
       expect(err).toContain('skep service pin ordinary_edge ordinary_galera ordinary_proxy\n');
     }
     expect(await swarm.listPinned()).toEqual(['ordinary_cache', 'ordinary_db']);
@@ -57,8 +58,12 @@ describe('an ordinary stack in a protected cluster', () => {
   it('keeps its marks through a deployment, until they are cleared, and restarts no task', async () => {
     const taskIds = await listTaskIds();
     expect(await skep('stack mark ordinary --disposable /data')).toMatchObject({ code: 1, out: '' });
+    expect(await skep('stack mark ordinary --disposable --all')).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(/^Skipped: ordinary_galera .*Add --yes/s),
+    });
     expect((await skep('service pin ordinary_galera ordinary_edge')).code).toBe(0);
-    expect(await skep('stack mark ordinary --shared --all')).toMatchObject({
+    expect(await skep('stack mark ordinary --shared --all --yes')).toMatchObject({
       code: 0,
       out: 'ordinary_proxy\n',
     });
