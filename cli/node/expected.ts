@@ -18,7 +18,11 @@ export const addExpectedOptions = (command: Command): Command =>
       parseEnum('ACTIVE', 'PAUSE', 'DRAIN'),
     )
     .option('--if-role <role>', 'refuse unless the nodes have this role', parseEnum('WORKER', 'MANAGER'))
-    .option('--if-label <key[=value]>', 'refuse unless the nodes have this label', collect(parseLabel))
+    .option(
+      '--if-label <key[=value]>',
+      'refuse unless the label has this value, by default an empty one',
+      collect(parseLabel),
+    )
     .option('--if-no-label <key>', 'refuse if a node has this label', collectText);
 
 /** Omits the field without a flag, because servers up to 0.6.0 reject it. */

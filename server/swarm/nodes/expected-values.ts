@@ -72,8 +72,8 @@ const describeDifference = (node: NodeValues, { path, value }: ExpectedValue): s
   if (!path.startsWith('labels.'))
     return `the ${path} ${current?.toLowerCase()} instead of ${value?.toLowerCase()}`;
   const key = path.slice('labels.'.length);
-  if (current === null) return `no label ${key} instead of ${key}=${value}`;
-  return `the label ${key}=${current} instead of ${value === null ? 'none' : `${key}=${value}`}`;
+  const formatLabel = (text: string | null): string => (text === null ? 'none' : `${key}=${text || '""'}`);
+  return `${current === null ? `no label ${key}` : `the label ${formatLabel(current)}`} instead of ${formatLabel(value)}`;
 };
 
 /**

@@ -1,7 +1,10 @@
 // Plans the undo of changes to a node's labels, availability and role.
 
 import { isPinLabel } from '../../../../shared/service-pins.ts';
+import type { Actor } from '../../../audit/actor.ts';
+import type { AvailabilityRequest } from '../../../hosts/host.ts';
 import type { MutationRequest } from '../../../operations/mutation.ts';
+import { getStrictestAvailability } from '../../../swarm/clusters/availability-requests.ts';
 import type { Availability, NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { getNodeValue } from '../../../swarm/nodes/expected-values.ts';
 import type { ChangedObject } from './changed-objects.ts';
@@ -16,10 +19,25 @@ import {
 const formatLabel = (key: string, value: unknown): string =>
   value === '' ? `the label ${key}` : `the label ${key}=${value}`;
 
+/**
+ * Whether a withdrawal gives the node its earlier availability. Unlike a write of that availability, it adds no request
+ * and ends none that arrives meanwhile. A maintenance takes its own request back before the undo can run.
+ */
+const canWithdraw = (
+  requests: readonly AvailabilityRequest[],
+  { id }: Actor,
+  earlier: Availability,
+): boolean => {
+  const lasting = requests.filter(({ action }) => action !== 'rollMaintenance');
+  const others = lasting.filter(({ actor }) => actor.id !== id);
+  return others.length < lasting.length && getStrictestAvailability(others) === earlier;
+};
+
 export const planNodeUndo = async (
   { id, name, clusterId, changes, operations }: ChangedObject,
   nodes: readonly NodeObservation[],
   describe: DescribeLaterChange,
+  { actor, requests }: { actor: Actor; requests: readonly AvailabilityRequest[] },
 ): Promise<UndoSteps> => {
   const node = nodes.find((candidate) => candidate.id === id);
   const relevantChanges = changes.filter(
@@ -42,6 +60,13 @@ export const planNodeUndo = async (
         `${change.path} of ${name} is ${formatUndoValue(getNodeValue(node, change.path))} now: ${await describe('NODE', id, change.path, after)}`,
       );
   }
+  const hasEndedRequests = operations.some(({ warnings }) =>
+    warnings.some(({ code, target }) => code === 'ENDS_OTHER_REQUEST' && target === id),
+  );
+  if (hasEndedRequests && toRestore.some(({ path }) => path === 'availability'))
+    notRestored.push(
+      `the requests of other callers for ${name} do not return, so it becomes active when you withdraw yours. Ask them to repeat their requests`,
+    );
   const input = { cluster: clusterId, nodes: [id] };
   const createStep = (request: MutationRequest, text: string): UndoStep => ({
     ...request,
@@ -63,7 +88,12 @@ export const planNodeUndo = async (
     if (path === 'availability')
       return [
         createStep(
-          { mutation: 'setNodeAvailability', input: { ...input, availability: old as Availability } },
+          {
+            mutation: 'setNodeAvailability',
+            input: canWithdraw(requests, actor, old as Availability)
+              ? { ...input, availability: 'ACTIVE', withdraw: true }
+              : { ...input, availability: old as Availability },
+          },
           `${name} is ${String(old).toLowerCase()} again${node.availability === 'DRAIN' ? '; tasks that left it do not move back' : ''}`,
         ),
       ];

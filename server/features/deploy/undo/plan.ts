@@ -21,7 +21,7 @@ import { type DescribeLaterChange, groupNodeSteps, mergeUndoSteps, type UndoStep
 export type UndoDeps = ServiceUndoDeps &
   PinUndoDeps & {
     db: Database;
-    change: Pick<NodeUpdater, 'readForChange' | 'isReachable'>;
+    change: Pick<NodeUpdater, 'readForChange' | 'isReachable' | 'requests'>;
   };
 
 const maxEvents = 200;
@@ -49,7 +49,7 @@ export const createUndoPlanner = ({ db, change, services, versions, pins, hosts 
       : `someone changed it without Skep at ${time}`;
   };
 
-  const planObjectUndo = async (object: ChangedObject): Promise<UndoSteps> => {
+  const planObjectUndo = async (object: ChangedObject, actor: Actor): Promise<UndoSteps> => {
     // An earlier spec or label would start the service on its stale copy.
     if (object.operations.some(({ action }) => action === 'moveService')) {
       const advice = `a move cannot be undone: to move ${object.name} back, remove its stale copy and run skep service move`;
@@ -58,7 +58,10 @@ export const createUndoPlanner = ({ db, change, services, versions, pins, hosts 
     const operationIds = new Set(object.operations.map(({ id }) => id));
     switch (object.kind) {
       case 'NODE':
-        return planNodeUndo(object, (await change.readForChange(object.clusterId)).nodes, describe);
+        return planNodeUndo(object, (await change.readForChange(object.clusterId)).nodes, describe, {
+          actor,
+          requests: change.requests.list(object.clusterId, object.id),
+        });
       case 'SERVICE':
         if (isPinOperation(object)) return planPinUndo({ pins, hosts }, object);
         return planServiceUndo(object, { services, versions }, describe, async (id, after) =>
@@ -82,14 +85,14 @@ export const createUndoPlanner = ({ db, change, services, versions, pins, hosts 
     }
   };
 
-  return async (operation: Operation, listChildren: (id: string) => Promise<Operation[]>) => {
+  return async (operation: Operation, listChildren: (id: string) => Promise<Operation[]>, actor: Actor) => {
     const leaves = await findLeafOperations(operation, listChildren);
     const objects = collectChangedObjects(leaves.filter((leaf) => !isStackOperation(leaf)));
     const results: UndoSteps[] = [];
     // The last change is reverted first, and a fleet document deploys its stacks last.
     for (const leaf of leaves.filter(isStackOperation).toReversed())
       results.push(await planStackUndo({ db, versions }, leaf));
-    for (const object of objects.toReversed()) results.push(await planObjectUndo(object));
+    for (const object of objects.toReversed()) results.push(await planObjectUndo(object, actor));
     const { restores, ...rest } = mergeUndoSteps(results);
     return { ...rest, restores: groupNodeSteps(restores) };
   };

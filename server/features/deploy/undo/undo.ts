@@ -71,7 +71,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
           'wait for it, or cancel it: skep op cancel',
           describeBlocker(id, 'the operation has not ended'),
         );
-      const planned = await planUndo(operation, operations().listChildren);
+      const planned = await planUndo(operation, operations().listChildren, requester.actor);
       if (planned.restores.length === 0) throw createNothingToRestore(id, planned.left);
       const plan: UndoPlan = { id, clusterId: operation.clusterId, ...planned };
       return {
@@ -89,7 +89,9 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
     validate: async (plan, operation) => {
       const { id, clusterId, restores } = plan;
       const undone = await operations().find(id);
-      const { since } = undone ? await planUndo(undone, operations().listChildren) : { since: [] };
+      const { since } = undone
+        ? await planUndo(undone, operations().listChildren, operation.actor)
+        : { since: [] };
       const steps = restores.map(toPlannedStep);
       // A refusal names its object already, and the user did not ask for the step's mutation.
       const result = await validateSteps(deps, { clusterId, steps }, operation, {

@@ -115,6 +115,32 @@ describe('requests', () => {
     expect(await lab.listRequests(node)).toEqual([]);
   });
 
+  it('undoes a drain without leaving a request, and says that an activation’s undo restores none', async () => {
+    const undo = (caller: Caller, id: string) => caller.perform('undoOperation', { id, cluster: undefined });
+    await set(lab.alice, 'PAUSE');
+    expect((await undo(lab.bob, (await drain(lab.bob)).id)).state).toBe('SUCCEEDED');
+    expect([await readAvailability(), await lab.listRequests(node)]).toEqual(['pause', ['alice PAUSE']]);
+    expect((await undo(lab.bob, (await set(lab.bob, 'ACTIVE')).id)).payload.notRestored).toEqual([
+      expect.stringContaining('the requests of other callers'),
+    ]);
+  });
+
+  it('keeps a drain that arrives while an undo waits for a maintenance', async () => {
+    const { id } = await drain(lab.bob);
+    const maintenance = await startMaintenance();
+    const undo = await lab.bob.perform('undoOperation', { id, cluster: undefined, waitSeconds: 0 });
+    await until(
+      async () =>
+        (await lab.system.graphql(`{ operation(id: "${undo.id}") { children { id } } }`)).operation.children
+          .length > 0,
+      'the undo waits',
+    );
+    expect((await drain(lab.carol)).state).toBe('SUCCEEDED');
+    await endMaintenance(maintenance);
+    expect((await lab.finish(undo.id)).state).toBe('SUCCEEDED');
+    expect([await readAvailability(), await lab.listRequests(node)]).toEqual(['drain', ['carol DRAIN']]);
+  });
+
   it('counts a drain by docker, and lets an activation by docker end all, also during a gap', async () => {
     await set(lab.alice, 'PAUSE');
     await lab.restartServer(async () => {
