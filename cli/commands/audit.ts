@@ -96,7 +96,8 @@ const resolveActorId = async (session: Session, name: string): Promise<string> =
     return { apiKeys: [] };
   });
   const [found, other] = apiKeys.filter((key) => key.name === name);
-  return found && !other ? found.id : name;
+  // If another actor has the name too, the server chooses that one or names both.
+  return found && !other && (found.actorName ?? name) === name ? found.id : name;
 };
 
 type AuditOptions = {

@@ -37,7 +37,12 @@ const toAccount = (row: Row): Account => ({
   totpAddedAt: row.totpAddedAt,
 });
 
-export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
+export const createAccounts = async ({
+  db,
+  events,
+  clock,
+  onNewName,
+}: Omit<Platform, 'log'> & { onNewName?: () => void }) => {
   const rows = new Map((await db.read.account.findMany()).map((row) => [row.id, row]));
   const write = async (tx: Transaction, id: string, data: AccountColumns): Promise<() => void> => {
     await tx.account.updateMany({ where: { id }, data });
@@ -67,7 +72,10 @@ export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'
     create: async ({ grants, ...rest }: NewAccount, passwordHash: string | null): Promise<void> =>
       void (await events.transact(
         (tx) => tx.account.create({ data: { ...rest, grantsJson: JSON.stringify(grants), passwordHash } }),
-        (row) => void rows.set(row.id, row),
+        (row) => {
+          rows.set(row.id, row);
+          onNewName?.();
+        },
       )),
     /**
      * Updates columns within the caller's transaction.

@@ -94,6 +94,8 @@ export const createApiKeys = async ({
       const key = findBySecret(presented)?.key;
       return key && key.revokedAt === null && !isKeyValid(key) ? key.expiresAt : null;
     },
+    /** Whether this is the right secret of a revoked key. */
+    isRevoked: (presented: string): boolean => Boolean(findBySecret(presented)?.key.revokedAt),
     use: (id: string): ApiKey | null => {
       const entry = keys.get(id);
       if (!entry || !isKeyValid(entry.key)) return null;

@@ -24,7 +24,8 @@ const reservedNames: ReadonlySet<string> = new Set(
 );
 
 /** Matches the names of install commands, git sources, failed attempts and other qualified keys. */
-const reservedPattern = /^(?:line:|git:|installcommand|wrongsecretforkey)|\(key\w+\)$/;
+const reservedPattern =
+  /^(?:line:|git:|installcommand|wrongsecretforkey|(?:expired|revoked)key.)|\(key\w+\)$/;
 
 /** Cyrillic and Greek have letters that look like Latin ones. */
 const mixesScripts = (word: string): boolean =>
@@ -60,7 +61,7 @@ export const findAmbiguousKeys = (
     if (key.createdById === null && other.createdById === null) return true;
     return !isValid(other.id) && [other.id, other.createdById].includes(key.createdById);
   };
-  for (const user of users) addHolder(user);
+  for (const { id, name } of users) addHolder({ id, name });
   const ambiguous = new Set<string>();
   for (const key of keys)
     if (addHolder(key).some((other) => !isSameActor(key, other)) || isReserved(key.name))

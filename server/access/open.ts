@@ -40,9 +40,10 @@ export const openAccess = async ({
   wasRestored: boolean;
   totpSeal: Seal;
 }) => {
-  const accounts = await createAccounts({ db, events, clock });
+  const onNewName = (): void => apiKeys.updateActorNames();
+  const accounts = await createAccounts({ db, events, clock, onNewName });
   const passwords = createPasswords();
-  const users = await createUsers({ db, events, clock, onNewName: (): void => apiKeys.updateActorNames() });
+  const users = await createUsers({ db, events, clock, onNewName });
   const listUsers = () => [...accounts.list(), ...users.list()];
   const apiKeys = await createApiKeys({ db, events, clock, listUsers });
   const principalDeps: Parameters<typeof createPrincipals>[0] = {

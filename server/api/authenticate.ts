@@ -80,6 +80,7 @@ export const createAuthenticate = (
     failure: Failure,
     sourceAddress: string | null,
     key: Principal | null = null,
+    isRevoked = false,
   ): Promise<never> => {
     try {
       await attempts.recordFailure(sourceAddress);
@@ -87,7 +88,11 @@ export const createAuthenticate = (
       throw failure;
     } catch (error) {
       const actor = key
-        ? { ...anonymousActor, id: key.id, name: `wrong secret for key ${key.name}` }
+        ? {
+            ...anonymousActor,
+            id: key.id,
+            name: `${isRevoked ? 'revoked' : 'wrong secret for'} key ${key.name}`,
+          }
         : anonymousActor;
       recordDenial(actor, sourceAddress, error);
       throw error;
@@ -126,7 +131,8 @@ export const createAuthenticate = (
       if (!key) throw failure;
       const claimedKey = apiKeys.find(/^skep_key_([a-z0-9]{8})_/.exec(key)?.[1] ?? '');
       const expiredAt = apiKeys.findExpiry(key);
-      if (!claimedKey || !expiredAt) return rejectAttempt(failure, sourceAddress, claimedKey);
+      if (!claimedKey || !expiredAt)
+        return rejectAttempt(failure, sourceAddress, claimedKey, apiKeys.isRevoked(key));
       // This is no guess, so it is not rate-limited: a pipeline that retries keeps getting the reason.
       const expired = new Failure(
         'UNAUTHENTICATED',

@@ -42,6 +42,11 @@ export const ApiKeyRef = builder.objectRef<ApiKey>('ApiKey').implement({
   fields: (t) => ({
     id: t.exposeID('id'),
     name: t.exposeString('name'),
+    actorName: t.string({
+      description:
+        'Its name in histories, which includes its id if the name could be mistaken for another actor.',
+      resolve: ({ name, actorName }) => actorName ?? name,
+    }),
     role: t.field(createRoleFieldOptions(getReportedGrant)),
     isOwner: t.boolean(isOwnerFieldOptions),
     permissions: t.field({

@@ -10,7 +10,7 @@ const isAmbiguous = (name: string, createdById: string | null = 'admin') =>
       { id: 'link', name: 'sign-in link', createdById: null },
       { id: 'new', name, createdById },
     ],
-    [{ id: 'person_1', name: 'alice' }],
+    [{ id: 'person_1', name: 'alice', createdById: 'admin' } as { id: string; name: string }],
     (id) => id !== 'revoked',
   );
 

@@ -153,6 +153,13 @@ describe('signing in is refused', () => {
       status: 401,
       cookie: null,
     });
+    await until(
+      async () =>
+        (await readAuditRecords(graphql, { phase: ['DENIED'] })).some(
+          ({ actor }) => actor.name === 'revoked key ended',
+        ),
+      'the revoked key is on record',
+    );
   });
 
   it('after too many failures, but never with the right key', async () => {

@@ -168,6 +168,17 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
     expect(await labelAs('outside Skep')).toEqual(['outside Skep (key ID)', 'KEY_NAME_AMBIGUOUS']);
     expect(await labelAs('patcher')).toEqual(['patcher']);
     expect(await labelAs('patcher')).toEqual(['patcher (key ID)', 'KEY_NAME_AMBIGUOUS']);
+
+    expect(await labelAs('dave')).toEqual(['dave']);
+    await perform('inviteAccount', { name: 'dave', role: 'VIEWER' });
+    await labelAs('external');
+    const skep = createAdminCli(system);
+    expect((await skep('node history --label by')).out).toMatch(/ dave \(key \w+\) /);
+    expect((await skep('audit --actor dave')).err).toContain('AMBIGUOUS_REFERENCE');
+    expect(await skep('audit --actor external')).toMatchObject({
+      code: 0,
+      out: expect.not.stringContaining('(key '),
+    });
   });
 
   it('with waitSeconds 0 the operation comes back open and ends by itself, and others are BUSY meanwhile', async () => {
