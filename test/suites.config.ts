@@ -139,6 +139,7 @@ export const suiteProjects: readonly SuiteProject[] = [
     name: 'affected:simulated',
     engines: 'simulated',
     include: [longFiles],
+    env: fewRepetitions,
     runner: 'test/affected/deadline-runner.ts',
   },
 

@@ -99,8 +99,8 @@ describe.skipIf(browserSkipReason)(
 
       await goto('/activity');
       await page.getByText(`Undid the request to drain ${hostname}`).click();
-      await page.getByRole('link', { name: `Activated ${hostname}` }).waitFor();
-      expect(await page.getByText(`Activated ${hostname}`).count()).toBe(1);
+      await page.getByRole('link', { name: `Withdrew a drain or pause of ${hostname}` }).waitFor();
+      expect(await page.getByText(`Withdrew a drain or pause of ${hostname}`).count()).toBe(1);
       await goto(`/nodes/${hostId}`);
     });
 

@@ -3,7 +3,7 @@ import { completeMutation, mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { protectsData } from '../../../swarm/clusters/cluster.ts';
-import { disposableLabel } from '../../../swarm/nodes/impact/local-data.ts';
+import { disposableLabel, sharedVolumesLabel } from '../../../swarm/nodes/impact/local-data.ts';
 import { suggestKeepingWithData } from '../../../swarm/nodes/impact/remedies.ts';
 import type { PinPlanDeps, UnprotectedService } from '../../storage/automatic-pins/plan.ts';
 import { findUnprotectedService, hasFinished } from '../../storage/automatic-pins/plan.ts';
@@ -62,7 +62,7 @@ export const detectUnpinnedData = (deps: PinPlanDeps, cluster: Cluster): Detecte
           unprotected.pinRisk && pinAnyway
             ? { ...pinAnyway, mutation: completeMutation(pinAnyway.mutation, cluster.id) }
             : mutationStep(
-                `If ${name} needs no old data, mark it`,
+                `For shared storage, add ${sharedVolumesLabel}=true. If ${name} needs no old data, mark it as disposable`,
                 skep.labelService(name, disposableLabel, label ? `${label},${mounts}` : 'true', id),
                 cluster.id,
               ),

@@ -18,7 +18,12 @@ const suggestLabel = (text: string, { name }: NamedService, label: string, value
 
 /** @param value of the label: `true`, or the mounts that it applies to. */
 export const suggestDisposable = (service: NamedService, value = 'true'): NextStep =>
-  suggestLabel(`If ${service.name} needs no old data, mark it`, service, disposableLabel, value);
+  suggestLabel(
+    `If ${service.name} needs no old data, mark it as disposable`,
+    service,
+    disposableLabel,
+    value,
+  );
 
 /** The mount stays a placeholder, so that a pasted command cannot give up the data of a whole stack. */
 export const suggestMarking = (stack: string): NextStep =>
