@@ -162,7 +162,9 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
           for (const line of formatStackWarnings(plan)) session.err(line);
           printWarnings(
             session,
-            refusal ? listWarningsToPrint(refusal) : [...(plan.clusterWarnings ?? []), ...addedWarnings],
+            refusal
+              ? listWarningsToPrint(refusal).filter(({ code }) => code !== 'STACK_FILE')
+              : [...(plan.clusterWarnings ?? []), ...addedWarnings],
           );
           session.out(formatStackPlan(plan));
         }

@@ -120,7 +120,9 @@ it('warns without protection, and takes a volume that Skep has pruned as given u
   const err = expect.stringContaining('skep service accept-move reset_db');
   expect(await planWithCli()).toMatchObject({ code: 0, err });
   await swarm.succeed('updateCluster', { protection: 'DATA' });
-  expect(await planWithCli()).toMatchObject({ code: 3, err });
+  const refused = await planWithCli();
+  expect(refused).toMatchObject({ code: 3, err });
+  expect(refused.err.match(/deploy\.replicas: is not set/g)).toHaveLength(1);
 
   await swarm.succeed('removeService', { service: 'reset_queue' });
   const prune = { cluster: undefined, hosts: [worker.hostId] };
