@@ -73,13 +73,14 @@ it.skipIf(browserSkipReason)('tells a copy from its original, and an old node fr
   await problem.getByRole('button', { name: /^Other steps/ }).click();
   for (const name of names)
     await problem.locator('button').getByText(`Remove ${name} from the swarm`, { exact: true }).waitFor();
-  await perform('leaveSwarm', { hosts: [copy.hostId] });
+  const leave = await perform('leaveSwarm', { hosts: [copy.hostId] });
+  expect(leave.failure).toBeNull();
 
   await engine.post('/swarm/leave');
   await until(
     async () =>
       (await perform('joinHosts', { hosts: [{ host: original.hostId }] })).state === 'SUCCEEDED' &&
-      (await engine.get('/info')).Swarm.NodeID,
+      (await engine.get('/info')).Swarm.NodeID !== '',
     'the host has joined again',
   );
   await perform('renameHost', { id: original.hostId, name: 'mail' });
