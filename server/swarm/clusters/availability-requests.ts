@@ -8,7 +8,7 @@ import { type Cause, externalCause } from './changes/history-entry.ts';
 import type { Availability } from './observe/observation.ts';
 
 const maxRequests = 100;
-/** Stands for all requests beyond the limit. Nobody can withdraw it, so only an activation ends it. */
+/** Stands for all requests beyond the limit. No caller can withdraw it, so only an activation ends it. */
 const overflowCause: Cause = {
   actor: systemActor,
   action: null,

@@ -100,8 +100,11 @@ describe(`a move with a fault, ${enginesLabel}`, () => {
     count += 1;
     const name = `db${count}`;
     const db = await swarm.startDatabase(name);
+    // Every pinned service has the note about its backup, which explains no fault.
     const listOwnProblems = async () =>
-      (await listProblems(system)).filter(({ what }) => what.split(' ').includes(name));
+      (await listProblems(system)).filter(
+        ({ kind, what }) => kind !== 'NO_DATA_BACKUP' && what.split(' ').includes(name),
+      );
     const { id, resume } = await swarm.runUntil(name, step);
     onTestFinished(resume);
     const repair = await faults[fault]?.({ id, name, resume, deploy: db.deploy });
