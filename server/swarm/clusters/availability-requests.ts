@@ -99,8 +99,10 @@ export const readRequestsFromHistory = async (
     requests = applyObservedAvailability(requests, value as Availability, cause, new Date(row.at));
   }
   // A maintenance that paused its node again has left no drain.
-  const standing = requests.filter((request) => availability === 'DRAIN' || request.availability === 'PAUSE');
-  return getStrictestAvailability(standing) === availability
-    ? standing
-    : [...standing, toRequest(externalCause, availability, new Date(updatedAt))];
+  const remaining = requests.filter(
+    (request) => availability === 'DRAIN' || request.availability === 'PAUSE',
+  );
+  return getStrictestAvailability(remaining) === availability
+    ? remaining
+    : [...remaining, toRequest(externalCause, availability, new Date(updatedAt))];
 };
