@@ -40,6 +40,7 @@ import '../features/monitoring/notifications/schema.ts';
 import '../features/people/offboarding/schema.ts';
 import type { GraphQLSchema } from 'graphql';
 import { builder } from '../graphql/builder.ts';
+import { describeEnumGrowth } from './enum-growth.ts';
 import { escapeMessages } from './escape-messages.ts';
 import { nameClusters } from './name-clusters.ts';
 import { acceptNames } from './references.ts';
@@ -47,5 +48,7 @@ import { scopeRootFields } from './root-scope.ts';
 import { addOverview } from './schema-overview.ts';
 
 export const schema: GraphQLSchema = escapeMessages(
-  acceptNames(scopeRootFields(nameClusters(addOverview(builder.toSchema({ sortSchema: false }))))),
+  acceptNames(
+    scopeRootFields(nameClusters(addOverview(describeEnumGrowth(builder.toSchema({ sortSchema: false }))))),
+  ),
 );

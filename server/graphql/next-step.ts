@@ -23,7 +23,7 @@ const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('Mutat
 });
 
 const StepViewKindEnum = builder.enumType('StepViewKind', {
-  description: 'A page or form of a user interface. More values may be added.',
+  description: 'A page or form of a user interface.',
   values: stepViewKinds,
 });
 

@@ -12,7 +12,7 @@ export const listActionNames = (): string[] => Object.keys(descriptions).sort();
 
 const defineEnum = () =>
   builder.enumType('AuditAction', {
-    description: 'The `action` of an audit record or operation. More values may be added.',
+    description: 'The `action` of an audit record or operation.',
     values: toEnumValues(descriptions),
   });
 let actionEnum: ReturnType<typeof defineEnum> | undefined;

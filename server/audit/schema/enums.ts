@@ -2,7 +2,7 @@
 import { builder } from '../../graphql/builder.ts';
 
 export const ActorKindEnum = builder.enumType('ActorKind', {
-  description: 'More values may be added.',
+  description: 'Who or what made a change.',
   values: {
     API_KEY: { description: 'A program that uses an API key.' },
     PERSON: { description: 'A person who signed in.' },
@@ -24,7 +24,7 @@ export const JoinTokenRoleEnum = builder.enumType('JoinTokenRole', {
 });
 
 export const AuditPhase = builder.enumType('AuditPhase', {
-  description: 'More values may be added.',
+  description: 'What an audit record is a record of.',
   values: {
     INTENT: { description: 'Written before an operation changes anything.' },
     OUTCOME: { description: 'Written once, when an operation has ended.' },

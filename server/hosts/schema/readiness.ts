@@ -16,17 +16,16 @@ import { findVisibleHost, HostRef } from './host.ts';
 
 const ProbeResultEnum = builder.enumType('ProbeResult', {
   description:
-    'OPEN: answered. CLOSED: refused. FILTERED: no answer within 1.5 seconds, or no route. UNTESTABLE: could not be tested, such as a UDP port that the engine or kernel already uses. More values may be added.',
+    'OPEN: answered. CLOSED: refused. FILTERED: no answer within 1.5 seconds, or no route. UNTESTABLE: could not be tested, such as a UDP port that the engine or kernel already uses.',
   values: probeResults,
 });
 const ProbeProtocolEnum = builder.enumType('ProbeProtocol', {
-  description:
-    'ESP is IP protocol 50, used by encrypted overlay networks. It has no ports. More values may be added.',
+  description: 'ESP is IP protocol 50, used by encrypted overlay networks. It has no ports.',
   values: ['TCP', 'UDP', 'ESP'] as const,
 });
 const FindingSeverityEnum = builder.enumType('FindingSeverity', {
   description:
-    'BLOCKS: a join is refused or would fail, or a running swarm loses traffic. WARNS: a join works, but something else will not. More values may be added.',
+    'BLOCKS: a join is refused or would fail, or a running swarm loses traffic. WARNS: a join works, but something else will not.',
   values: findingSeverities,
 });
 

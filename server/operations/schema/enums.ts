@@ -6,16 +6,15 @@ import { type guardNames, targetStates } from '../operation.ts';
 
 export const OperationStateEnum = builder.enumType('OperationState', {
   description:
-    'Open: QUEUED, RUNNING, CANCELLING, UNKNOWN (an effect is not confirmed yet; Skep keeps checking). Final: SUCCEEDED, FAILED, REFUSED, CANCELLED, UNRESOLVED (the change may have happened; Skep could not find out). More values may be added.',
+    'Open: QUEUED, RUNNING, CANCELLING, UNKNOWN (an effect is not confirmed yet; Skep keeps checking). Final: SUCCEEDED, FAILED, REFUSED, CANCELLED, UNRESOLVED (the change may have happened; Skep could not find out).',
   values: [...openStates, ...finalStates] as const,
 });
 export const TargetStateEnum = builder.enumType('TargetState', {
-  description: 'More values may be added.',
+  description: 'How far an operation has come with one of its targets.',
   values: targetStates,
 });
 export const GuardEnum = builder.enumType('Guard', {
-  description:
-    'A safety check that refuses an operation. You can override it with a reason. More values may be added.',
+  description: 'A safety check that refuses an operation. You can override it with a reason.',
   values: {
     NO_FAULT_TOLERANCE: {
       description: 'The cluster can lose a manager now, but could not afterwards.',

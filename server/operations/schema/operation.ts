@@ -41,7 +41,7 @@ const getChildOperationId = ({ childOperationId, detail }: Step): string | null 
   childOperationId ?? /^operation (\S+)$/.exec(detail ?? '')?.[1] ?? null;
 
 const AwaitedActionEnum = builder.enumType('AwaitedAction', {
-  description: 'What a user can do to end the wait of a step. More values may be added.',
+  description: 'What a user can do to end the wait of a step.',
   values: toEnumValues(awaitedActions),
 });
 

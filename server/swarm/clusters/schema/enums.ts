@@ -9,7 +9,7 @@ export const NodeRoleEnum = builder.enumType('NodeRole', {
   values: ['MANAGER', 'WORKER'] as const,
 });
 export const ClusterStateEnum = builder.enumType('ClusterState', {
-  description: 'More values may be added.',
+  description: 'Whether the managers of a cluster have a quorum.',
   values: {
     DISCOVERED: { description: 'Skep found this cluster and only reads it until adoptCluster.' },
     HEALTHY: { description: 'It can lose a manager. For its services and nodes, see `isHealthy`.' },
@@ -28,12 +28,12 @@ export const ClusterStateEnum = builder.enumType('ClusterState', {
 });
 export const MembershipEnum = builder.enumType('Membership', {
   description:
-    'NONE: in no swarm. MEMBER: the cluster lists its node. ORPHANED: the host thinks it is a member, but the cluster does not list it. UNKNOWN: no manager of the cluster answers. More values may be added.',
+    'NONE: in no swarm. MEMBER: the cluster lists its node. ORPHANED: the host thinks it is a member, but the cluster does not list it. UNKNOWN: no manager of the cluster answers.',
   values: memberships,
 });
 
 export const ReminderCodeEnum = builder.enumType('ReminderCode', {
-  description: 'More values may be added.',
+  description: 'What a reminder is about.',
   values: toEnumValues(reminderCodes),
 });
 

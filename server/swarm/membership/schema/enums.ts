@@ -3,7 +3,7 @@ import { builder } from '../../../graphql/builder.ts';
 import type { cleanupKinds } from '../cleanup.ts';
 
 export const CleanupKindEnum = builder.enumType('CleanupKind', {
-  description: 'More values may be added.',
+  description: 'Why a node or host needs cleaning up.',
   values: {
     NODE_SUPERSEDED: { description: 'A Down node whose host has joined again as another node.' },
     NODE_LEFT: { description: 'A Down node whose host has left the swarm.' },

@@ -28,7 +28,7 @@ const SubnetRef = builder.objectRef<Subnet>('NetworkSubnet').implement({
 });
 
 const DiscoveryKindEnum = builder.enumType('DiscoveryKind', {
-  description: 'What a service name resolves to. More values may be added.',
+  description: 'What a service name resolves to.',
   values: {
     VIRTUAL_IP: {
       description:

@@ -10,7 +10,7 @@ import { toText } from '../history.ts';
 import { NodeRef } from './node.ts';
 
 const NodeSettingEnum = builder.enumType('NodeSetting', {
-  description: 'A part of a node that users set. More values may be added.',
+  description: 'A part of a node that users set.',
   values: toEnumValues<NodeSetting>({
     AVAILABILITY: 'The node was drained, paused or activated.',
     ROLE: 'The node was promoted or demoted.',

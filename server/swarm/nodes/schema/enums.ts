@@ -7,7 +7,7 @@ export const AvailabilityEnum = builder.enumType('Availability', {
   values: ['ACTIVE', 'PAUSE', 'DRAIN'] as const,
 });
 export const NodeStateEnum = builder.enumType('NodeState', {
-  description: 'More values may be added.',
+  description: 'The status of a node, as the managers report it.',
   values: ['UNKNOWN', 'DOWN', 'READY', 'DISCONNECTED'] as const,
 });
 export const ReachabilityEnum = builder.enumType('Reachability', {

@@ -98,7 +98,7 @@ builder.objectField(NodeRef, 'events', (t) =>
 );
 
 const NodeFieldEnum = builder.enumType('NodeField', {
-  description: 'What an event changes about a node. More values may be added.',
+  description: 'What an event changes about a node.',
   values: toEnumValues({
     HEALTH: '`health`: the node failed or recovered, or Skep can no longer tell.',
     STATUS: '`status`: the managers lost the node or hear from it again, or its address changed.',

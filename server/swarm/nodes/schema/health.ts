@@ -16,7 +16,7 @@ export const HealthStateEnum = builder.enumType('HealthState', {
 });
 
 const HealthCauseEnum = builder.enumType('HealthCause', {
-  description: 'Why a node is not healthy. More values may be added.',
+  description: 'Why a node is not healthy.',
   values: toEnumValues(
     Object.fromEntries(
       Object.entries(healthCauses).map(([cause, clause]) => [cause, `${capitalize(clause)}.`]),

@@ -20,7 +20,7 @@ import { LabelRef } from './node.ts';
 const maxValues = 20;
 
 const NodeHistoryKindEnum = builder.enumType('NodeHistoryKind', {
-  description: 'What happened to a node. More values may be added.',
+  description: 'What happened to a node.',
   values: toEnumValues<HistoryKind>({
     JOINED: 'The node joined a swarm, created it, or is the manager from which it was recovered.',
     LEFT: 'The engine left the swarm, which lists the node until it is removed. Only known for a host with an agent.',

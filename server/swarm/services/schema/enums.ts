@@ -19,7 +19,8 @@ export const MountTypeEnum = builder.enumType('MountType', {
   } as const,
 });
 export const EndpointModeEnum = builder.enumType('EndpointMode', {
-  description: 'https://docs.docker.com/engine/swarm/networking/#configure-service-discovery',
+  description:
+    'How the name of a service resolves (https://docs.docker.com/engine/swarm/networking/#configure-service-discovery).',
   values: {
     VIP: { description: 'One virtual IP address. Needs IPVS in the nodes’ kernels.' },
     DNSRR: { description: 'DNS returns the addresses of all tasks.' },

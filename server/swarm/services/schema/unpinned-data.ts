@@ -12,7 +12,7 @@ import {
 import { ServiceRef } from './swarm-service.ts';
 
 const PinSkipReasonEnum = builder.enumType('PinSkipReason', {
-  description: 'Why `skep service pin --all` skips a service. More values may be added.',
+  description: 'Why `skep service pin --all` skips a service.',
   values: pinSkipReasons,
 });
 

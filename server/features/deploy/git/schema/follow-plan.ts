@@ -13,8 +13,7 @@ import { FollowVariableInput, LocalFileInput, stackOptionInputs } from './follow
 import { GitSourcePlanRef } from './repository-plan.ts';
 
 const InputStatusEnum = builder.enumType('GitInputStatus', {
-  description:
-    'Whether the files and variables of a stack can be read from a commit. More values may be added.',
+  description: 'Whether the files and variables of a stack can be read from a commit.',
   values: {
     READY: {},
     UNCONFIRMED_VARIABLES: { description: 'The stack can be followed, and then waits.' },

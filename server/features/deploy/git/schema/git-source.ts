@@ -29,8 +29,7 @@ import type { SourceOptions } from '../inputs/source-options.ts';
 import { CommitRef } from './commit.ts';
 
 const SyncStateEnum = builder.enumType('SyncState', {
-  description:
-    'Whether a stack runs the files of its branch. It says nothing about its health. More values may be added.',
+  description: 'Whether a stack runs the files of its branch. It says nothing about its health.',
   values: toEnumValues<SyncState>({
     SYNCED: 'The files at the head of the branch were deployed, and its services still match them.',
     PENDING: 'A sync is about to begin, or the branch has not been read yet.',
@@ -45,7 +44,7 @@ const SyncStateEnum = builder.enumType('SyncState', {
 });
 
 const SyncIssueKindEnum = builder.enumType('SyncIssueKind', {
-  description: 'Why a commit does not run. More values may be added.',
+  description: 'Why a commit does not run.',
   values: toEnumValues<SyncIssueKind>({
     FAILED: 'Its files are invalid, or its deployment failed.',
     RETRYING: 'A transient failure. Skep tries again.',

@@ -10,7 +10,7 @@ import { approveStackMutation } from '../approvals/approve.ts';
 import { revokeStackApprovalsMutation } from '../approvals/revoke.ts';
 
 export const ApprovalKindEnum = builder.enumType('ApprovalKind', {
-  description: 'What can be approved for a stack. More values may be added.',
+  description: 'What can be approved for a stack.',
   values: toEnumValues<ApprovalKind>({
     HOST_PATH: 'A bind mount of exactly this path.',
     CAPABILITY: 'An added Linux capability.',

@@ -12,7 +12,7 @@ import { createStep, isWriting, type StepReason, type StepSummary, stepReasons }
 import { getStackReport, type StackReport } from '../report.ts';
 
 const StackStepKindEnum = builder.enumType('StackStepKind', {
-  description: 'More values may be added.',
+  description: 'The kind of object that a step of a stack plan changes.',
   values: ['NETWORK', 'SECRET', 'CONFIG', 'SERVICE'] as const,
 });
 const StackStepActionEnum = builder.enumType('StackStepAction', {
@@ -27,7 +27,7 @@ const StackStepActionEnum = builder.enumType('StackStepAction', {
 
 const StackStepReasonEnum = builder.enumType('StackStepReason', {
   description:
-    'Why a service is written although nothing differs, why a job runs or does not, and why a pruned service is removed first. More values may be added.',
+    'Why a service is written although nothing differs, why a job runs or does not, and why a pruned service is removed first.',
   values: Object.keys(stepReasons) as StepReason[],
 });
 

@@ -96,7 +96,7 @@ export const VersionContentRef = builder.objectRef<VersionContent>('VersionConte
 });
 
 const VersionDifferenceKindEnum = builder.enumType('VersionDifferenceKind', {
-  description: 'More values may be added.',
+  description: 'What differs between two versions.',
   values: differenceKinds,
 });
 const VersionChangeEnum = builder.enumType('VersionChange', {

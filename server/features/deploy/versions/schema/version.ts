@@ -18,7 +18,7 @@ export const VersionKindEnum = builder.enumType('VersionKind', {
 });
 
 const VersionCauseEnum = builder.enumType('VersionCause', {
-  description: 'More values may be added.',
+  description: 'What created a version.',
   values: toEnumValues<VersionCause>({
     DEPLOY: 'The stack was deployed.',
     CREATE: 'The service was created.',
@@ -31,7 +31,7 @@ const VersionCauseEnum = builder.enumType('VersionCause', {
 });
 
 const VersionOutcomeEnum = builder.enumType('VersionOutcome', {
-  description: 'More values may be added.',
+  description: 'How the change that created a version ended.',
   values: toEnumValues<VersionOutcome>({
     IN_PROGRESS: 'Its operation has not ended.',
     SUCCEEDED: 'Skep saw it run.',

@@ -3,7 +3,7 @@ import { builder } from '../../../../graphql/builder.ts';
 import type { FleetKind } from '../fleet-plan.ts';
 
 export const FleetKindEnum = builder.enumType('FleetKind', {
-  description: 'What a difference is about. More values may be added.',
+  description: 'What a difference is about.',
   values: {
     CLUSTER: { description: 'The cluster itself, which does not exist yet.' },
     HOST: { description: 'A host that is not a node of the cluster.' },

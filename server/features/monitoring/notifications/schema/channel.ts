@@ -11,7 +11,7 @@ import { deliveriesField } from '../../webhooks/schema/webhook.ts';
 import { type Channel, isChannel } from '../../webhooks/webhook.ts';
 
 export const ChannelTypeEnum = builder.enumType('NotificationChannelType', {
-  description: 'More values may be added.',
+  description: 'Where a channel sends its messages.',
   values: {
     SLACK: { description: 'An incoming webhook of Slack.' },
     DISCORD: { description: 'A webhook of a Discord channel.' },

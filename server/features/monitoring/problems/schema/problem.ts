@@ -11,7 +11,7 @@ export const SeverityEnum = builder.enumType('ProblemSeverity', {
   values: severities,
 });
 const KindEnum = builder.enumType('ProblemKind', {
-  description: 'What is wrong. More values may be added.',
+  description: 'What is wrong.',
   values: toEnumValues(problemKinds),
 });
 const SubjectRef = builder.objectRef<ProblemSubject>('ProblemSubject').implement({

@@ -9,7 +9,7 @@ import { createSilenceMutation, deleteSilenceMutation } from '../silence-actions
 import { type Silence, silenceKinds } from '../silences.ts';
 
 const KindEnum = builder.enumType('SilenceKind', {
-  description: 'What a silence covers. More values may be added.',
+  description: 'What a silence covers.',
   values: silenceKinds,
 });
 

@@ -10,14 +10,14 @@ const formatMessageTypes = (kind: AlarmKind): string =>
   [alarms[kind].begins, alarms[kind].ends].flatMap((type) => (type === null ? [] : `\`${type}\``)).join(', ');
 
 export const AlarmKindEnum = builder.enumType('AlarmKind', {
-  description: 'What a webhook can report, with the types of its messages. More values may be added.',
+  description: 'What a webhook can report, with the types of its messages.',
   values: Object.fromEntries(
     alarmKinds.map((kind) => [kind, { description: `${alarms[kind].means} ${formatMessageTypes(kind)}.` }]),
   ) as Record<AlarmKind, { description: string }>,
 });
 
 export const WebhookChangeKindEnum = builder.enumType('WebhookChangeKind', {
-  description: 'A change that a webhook can report, with the type of its message. More values may be added.',
+  description: 'A change that a webhook can report, with the type of its message.',
   values: Object.fromEntries(
     changeKinds.map((kind) => [
       kind,
@@ -27,7 +27,7 @@ export const WebhookChangeKindEnum = builder.enumType('WebhookChangeKind', {
 });
 
 export const WebhookDisabledReasonEnum = builder.enumType('WebhookDisabledReason', {
-  description: 'More values may be added.',
+  description: 'Why a webhook is disabled.',
   values: {
     BY_OPERATOR: { description: 'Disabled with updateWebhook.' },
     GONE: { description: 'The receiver answered 410 Gone.' },
@@ -36,7 +36,7 @@ export const WebhookDisabledReasonEnum = builder.enumType('WebhookDisabledReason
 });
 
 export const WebhookDeliveryStateEnum = builder.enumType('WebhookDeliveryState', {
-  description: 'More values may be added.',
+  description: 'Whether a message has reached its receiver.',
   values: {
     PENDING: { description: 'Waiting to be sent or retried.' },
     SUCCEEDED: { description: 'The receiver answered 2xx.' },
@@ -45,6 +45,6 @@ export const WebhookDeliveryStateEnum = builder.enumType('WebhookDeliveryState',
 });
 
 export const WebhookDeliveryErrorEnum = builder.enumType('WebhookDeliveryError', {
-  description: 'Why there was no answer. More values may be added.',
+  description: 'Why there was no answer.',
   values: toEnumValues(postErrors),
 });

@@ -9,7 +9,7 @@ import { listRemainingAccess } from '../remaining-access.ts';
 import { revokeAccessMutation } from '../revoke-access.ts';
 
 const AccessKindEnum = builder.enumType('RemainingAccessKind', {
-  description: 'What a user or key can leave behind. More values may be added.',
+  description: 'What a user or key can leave behind.',
   values: accessKinds,
 });
 
