@@ -78,7 +78,10 @@ export const engineFaults = {
   },
   STOPPING_TASKS: {
     message: 'a stopping task loses its connections before its grace period ends',
-    affected: [['29.0.0', '29.1.5']],
+    affected: [
+      ['25.0.13', '25.0.15'],
+      ['29.0.0', '29.1.5'],
+    ],
     source: 'https://github.com/moby/moby/pull/51843',
   },
   CACHED_IMAGE: {
@@ -114,7 +117,8 @@ export const engineFaults = {
   JOIN_ADDRESS: {
     message: 'a promoted node reaches the other managers only through the manager that it first joined',
     affected: [
-      ['0', '25.0.6'],
+      ['0', '23.0.13'],
+      ['24.0.0', '25.0.6'],
       ['26.0.0', '26.1.4'],
     ],
     source: 'https://github.com/moby/moby/pull/47854',
@@ -142,7 +146,7 @@ export const listEngineFaults = (versions: readonly string[], usesEncryption: bo
   );
 
 export const formatFixedVersions = (fault: EngineFaultName): string =>
-  engineFaults[fault].affected.map(([, fixedIn]) => fixedIn).join(' and ');
+  new Intl.ListFormat('en-GB').format(engineFaults[fault].affected.map(([, fixedIn]) => fixedIn));
 
 /** Skep requires 20.10, the first version with API 1.41, which the agent uses. */
 export const isEngineTooOld = (engineVersion: string): boolean => isBefore(engineVersion, '20.10.0');

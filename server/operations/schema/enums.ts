@@ -28,7 +28,7 @@ export const GuardEnum = builder.enumType('Guard', {
     UNREACHABLE_MANAGER: { description: 'A manager is unreachable, and you would remove a reachable one.' },
     JOIN_ADDRESS_GONE: {
       description:
-        'The host joined its swarm through a former manager. Its engine (before 25.0.6, or 26.0 to 26.1.3) cannot reach the raft group any other way, so the node would go Down when promoted.',
+        'The host joined its swarm through a former manager. Its engine (before 23.0.13, 24.0 to 25.0.5, or 26.0 to 26.1.3) cannot reach the raft group any other way, so the node would go Down when promoted.',
     },
     MANAGER_ADDRESS_TAKEN: {
       description:

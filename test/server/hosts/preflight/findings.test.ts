@@ -165,6 +165,9 @@ describe('hosts', () => {
   });
   it.each([
     ['20.10.24', true],
+    ['23.0.12', true],
+    ['23.0.13', false],
+    ['24.0.9', true],
     ['25.0.5', true],
     ['25.0.6', false],
     ['26.1.3', true],
@@ -173,6 +176,16 @@ describe('hosts', () => {
     ['nonsense', false],
   ])('join address of %s: %s', (version, has) => {
     expect(hasEngineFault(version, 'JOIN_ADDRESS')).toBe(has);
+  });
+  it.each([
+    ['25.0.12', false],
+    ['25.0.13', true],
+    ['25.0.14', true],
+    ['25.0.15', false],
+    ['29.1.4', true],
+    ['29.1.5', false],
+  ])('stopping tasks of %s: %s', (version, has) => {
+    expect(hasEngineFault(version, 'STOPPING_TASKS')).toBe(has);
   });
   it('a hostname that two hosts share identifies neither', () => {
     const hosts = [hostOf('a', {}, 'web'), hostOf('b', {}, 'web'), hostOf('c', {})];
