@@ -12,13 +12,15 @@ const endsOfLife: Readonly<Record<string, string>> = {
 const endedShortTermMajors = ['23', '25'];
 
 /** @param version such as `24.1.0`. */
-export const findNodeWarnings = (version: string, now: Date): string[] => {
+export const isNodeEndOfLife = (version: string, now: Date): boolean => {
   const [major = ''] = version.split('.');
   const end = endsOfLife[major];
-  const hasEnded = end === undefined ? endedShortTermMajors.includes(major) : now > new Date(end);
-  return hasEnded
+  return end === undefined ? endedShortTermMajors.includes(major) : now > new Date(end);
+};
+
+export const findNodeWarnings = (version: string, now: Date): string[] =>
+  isNodeEndOfLife(version, now)
     ? [
-        `Node.js ${major} no longer gets security fixes. Skep works with it, but hosts without Node.js download it from this server. Install a current long-term release`,
+        `Node.js ${version.split('.')[0]} no longer gets security fixes. Skep works with it, but hosts without Node.js download it from this server. Install a current long-term release`,
       ]
     : [];
-};

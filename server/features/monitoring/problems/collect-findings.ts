@@ -60,7 +60,7 @@ import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectNodeProblems } from './detect-nodes.ts';
-import { detectOutdatedAgents } from './detect-outdated-agents.ts';
+import { detectOutdatedAgents, detectUnsupportedRuntimes } from './detect-outdated-agents.ts';
 import { detectOverbookedNodes } from './detect-overbooked-nodes.ts';
 import { detectOverlaps } from './detect-overlaps.ts';
 import { detectPinHoldProblems, explainStopByHold } from './detect-pin-holds.ts';
@@ -192,6 +192,7 @@ export const createFindingCollector = (
     );
     findings.push(...detectAgentlessCopies(clusters.list(), now));
     findings.push(...detectOutdatedAgents(hosts.list(), clusters, sources.serverVersion));
+    findings.push(...detectUnsupportedRuntimes(hosts.list(), clusters, now));
     for (const cluster of clusters.list()) {
       if (cluster.dissolvedAt) continue;
       findings.push(
@@ -336,6 +337,7 @@ export const createFindingCollector = (
     if (network.isUnobservable({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
+    if (kind === 'AGENT_RUNTIME_UNSUPPORTED') return false;
     if (kind === 'REBUILD_UNFINISHED' || kind === 'VOLUME_OVERLAP') return false;
     if (kind === 'SERVICE_MOVING' || kind === 'MOVE_UNFINISHED' || kind === 'STRAY_DATA') return false;
     if (subject.kind === 'HOST' && kind === 'HOST_REPLACED')

@@ -1,6 +1,8 @@
-// Detects agents that are older than the server, and so lack its fixes. Each cluster gets one note.
+// Detects agents that lack fixes: those older than the server, and those on an unsupported Node.js.
+// Each cluster gets one note of each kind.
 
 import { formatNames } from '../../../../shared/format-names.ts';
+import { isNodeEndOfLife } from '../../../config/node-support.ts';
 import { getHostClusterId, type Host, isRetiredAndOffline } from '../../../hosts/host.ts';
 import { allowsUpdate } from '../../../hosts/update-agents.ts';
 import { mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
@@ -18,34 +20,69 @@ export const suggestAgentUpdate = (hosts: readonly Host[]): NextStep => {
     : viewStep(`Print an install command, and paste it on ${formatNames(listNames(hosts))}`, skep.addHosts());
 };
 
+type NoteText = Pick<DetectedProblem, 'kind' | 'what' | 'cause' | 'next'>;
+
+const createNotePerCluster = (
+  hosts: readonly Host[],
+  clusters: Pick<Clusters, 'find'>,
+  describe: (members: readonly Host[]) => NoteText,
+): DetectedProblem[] => {
+  const active = hosts.filter((host) => !isRetiredAndOffline(host) && host.status !== 'REVOKED');
+  const findCluster = (host: Host) => clusters.find(getHostClusterId(host) ?? '');
+  return [...new Set(active.map(findCluster))].map((cluster) => ({
+    severity: 'NOTE',
+    clusterId: cluster?.id ?? null,
+    subject: cluster
+      ? { kind: 'CLUSTER', id: cluster.id, name: cluster.name }
+      : { kind: 'SERVER', id: 'agents', name: 'agents' },
+    since: null,
+    graceMs: 0,
+    ...describe(active.filter((host) => findCluster(host) === cluster)),
+  }));
+};
+
 export const detectOutdatedAgents = (
   hosts: readonly Host[],
   clusters: Pick<Clusters, 'find'>,
   serverVersion: string,
-): DetectedProblem[] => {
-  const outdated = hosts
-    .filter((host) => !isRetiredAndOffline(host))
-    .filter(
-      ({ status, report }) =>
-        status !== 'REVOKED' && report && compareVersions(report.agentVersion, serverVersion) < 0,
-    );
-  const findCluster = (host: Host) => clusters.find(getHostClusterId(host) ?? '');
-  return [...new Set(outdated.map(findCluster))].map((cluster): DetectedProblem => {
-    const members = outdated.filter((host) => findCluster(host) === cluster);
-    const names = formatNames(listNames(members));
-    return {
-      kind: 'AGENT_OUTDATED',
-      severity: 'NOTE',
-      clusterId: cluster?.id ?? null,
-      subject: cluster
-        ? { kind: 'CLUSTER', id: cluster.id, name: cluster.name }
-        : { kind: 'SERVER', id: 'agents', name: 'agents' },
-      what:
-        members.length === 1 ? `the agent of ${names} is outdated` : `the agents of ${names} are outdated`,
-      since: null,
-      cause: `the server has version ${serverVersion}, and older agents lack its features and security fixes`,
-      next: suggestAgentUpdate(members),
-      graceMs: 0,
-    };
-  });
-};
+): DetectedProblem[] =>
+  createNotePerCluster(
+    hosts.filter(({ report }) => report && compareVersions(report.agentVersion, serverVersion) < 0),
+    clusters,
+    (members) => {
+      const names = formatNames(listNames(members));
+      return {
+        kind: 'AGENT_OUTDATED',
+        what:
+          members.length === 1 ? `the agent of ${names} is outdated` : `the agents of ${names} are outdated`,
+        cause: `the server has version ${serverVersion}, and older agents lack its features and security fixes`,
+        next: suggestAgentUpdate(members),
+      };
+    },
+  );
+
+export const detectUnsupportedRuntimes = (
+  hosts: readonly Host[],
+  clusters: Pick<Clusters, 'find'>,
+  now: Date,
+): DetectedProblem[] =>
+  createNotePerCluster(
+    hosts.filter(({ report }) => report?.runtimeVersion && isNodeEndOfLife(report.runtimeVersion, now)),
+    clusters,
+    (members) => {
+      const names = formatNames(listNames(members));
+      const majors = new Set(members.map(({ report }) => report?.runtimeVersion?.split('.')[0] ?? ''));
+      return {
+        kind: 'AGENT_RUNTIME_UNSUPPORTED',
+        what:
+          members.length === 1
+            ? `the agent of ${names} runs on an unsupported Node.js`
+            : `the agents of ${names} run on an unsupported Node.js`,
+        cause: `the Node.js project no longer publishes security fixes for version ${formatNames([...majors].sort())}. Your distribution may still backport them`,
+        next: viewStep(
+          `Install a current long-term release of Node.js on ${names}. Then print an install command, and paste it there`,
+          skep.addHosts(),
+        ),
+      };
+    },
+  );

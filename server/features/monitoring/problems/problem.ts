@@ -99,6 +99,7 @@ export const problemKinds = {
   AGENT_SILENT: 'The agent of a host is not connected.',
   NO_FAILOVER: 'The agent of a host lacks the address of a server that can take over.',
   AGENT_OUTDATED: 'Agents are older than the server.',
+  AGENT_RUNTIME_UNSUPPORTED: 'Agents run on a version of Node.js that no longer gets security fixes.',
   NODE_OVERBOOKED:
     'Finished jobs still reserve so much of a node that any change of it can stop tasks, on engines before 29.6.0.',
   ENGINE_FAULTS: 'Nodes have a version of Docker Engine with serious known faults.',
