@@ -36,7 +36,7 @@ export const serverCommands = {
   },
   updateReceiver: (
     receiver: Receiver,
-    flags: { enable: true } | { disable: true } | { 'url-file': 'FILE' },
+    flags: { enable: true } | { disable: true } | { 'url-file': 'FILE'; enable?: true },
   ) => {
     const { group, noun, view } = describeReceiver(receiver);
     const input = 'url-file' in flags ? undefined : { id: receiver.id, enabled: 'enable' in flags };

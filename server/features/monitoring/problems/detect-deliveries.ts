@@ -32,10 +32,16 @@ const diagnose = (target: DeliveryTarget) => {
     return {
       since: disabled.at,
       cause: `Skep disabled it, because ${host} ${disabled.reason === 'GONE' ? 'answered that it is gone' : 'accepted nothing for too long'}`,
-      next: mutationStep(
-        'Repair the receiver, then enable it',
-        skep.updateReceiver(target, { enable: true }),
-      ),
+      next:
+        channel && disabled.reason === 'GONE'
+          ? viewStep(
+              'Create a new webhook at the receiver, and save its URL',
+              skep.updateReceiver(target, { 'url-file': 'FILE', enable: true }),
+            )
+          : mutationStep(
+              'Repair the receiver, then enable it',
+              skep.updateReceiver(target, { enable: true }),
+            ),
       graceMs: 0,
     };
   return (

@@ -43,6 +43,10 @@ const minIntervalsMs: Readonly<Record<ChannelType, number>> = {
 /** The time between the end of one request to a channel and the start of the next. */
 export const getMinIntervalMs = ({ type }: ChannelSettings): number => minIntervalsMs[type];
 
+/** Discord responds with 404 once a webhook is deleted, and bans clients that keep using it. */
+export const isReceiverGone = (status: number | null, channel: ChannelSettings | undefined): boolean =>
+  status === 410 || (status === 404 && channel?.type === 'DISCORD');
+
 const retrySeconds = [5, 15, 30, 60];
 const maxRetrySeconds = 300;
 const maxAgeMs = 24 * 3_600_000;

@@ -8,7 +8,7 @@ import type { Transaction } from '../../../platform/database/database.ts';
 import type { Emit } from '../../../platform/events/event.ts';
 import { failpoint } from '../../../platform/failpoints.ts';
 import { createLoop } from '../../../platform/loop.ts';
-import { type ChannelSettings, computeChannelRetryAt, getMinIntervalMs } from './channel.ts';
+import { type ChannelSettings, computeChannelRetryAt, getMinIntervalMs, isReceiverGone } from './channel.ts';
 import { narrowToDeferred, toDeferredRetryUpdate } from './deferred-recipients.ts';
 import { createDeliveryId, type Deliveries, isChangeMessage, isDeliveryInScope } from './deliveries.ts';
 import {
@@ -48,7 +48,6 @@ const maxIdleMs = 60_000;
 const pruneIntervalMs = 3_600_000;
 /** The retry interval while the database rejects the result of an attempt. */
 const retryWriteMs = 1_000;
-const goneStatus = 410;
 /** The longest pause that a receiver of notifications or changes can request. */
 const maxPauseSeconds = 3_600;
 
@@ -171,11 +170,12 @@ export const createWebhookSender = ({
       return retryAt && new Date(Math.max(retryAt.getTime(), now.getTime() + pauseSeconds * 1_000));
     };
     const isComplete = accepted && listDeferredRecipients(result).length === 0;
-    const next = isComplete || isLast || result.status === goneStatus ? null : computeRetryAt();
+    const isGone = isReceiverGone(result.status, webhooks.find(delivery.webhookId)?.channel);
+    const next = isComplete || isLast || isGone ? null : computeRetryAt();
     const state = accepted ? 'SUCCEEDED' : next === null ? 'FAILED' : 'PENDING';
     const getDisableReason = ({ disabled, failingSince }: Webhook): DisabledReason | null => {
       if (disabled || accepted || isLast) return null;
-      if (result.status === goneStatus) return 'GONE';
+      if (isGone) return 'GONE';
       const failedForMs = now.getTime() - (failingSince ?? result.at).getTime();
       return state === 'FAILED' && failedForMs >= disableAfterMs ? 'FAILING' : null;
     };

@@ -30,7 +30,7 @@ export const WebhookDisabledReasonEnum = builder.enumType('WebhookDisabledReason
   description: 'Why a webhook is disabled.',
   values: {
     BY_OPERATOR: { description: 'Disabled with updateWebhook.' },
-    GONE: { description: 'The receiver answered 410 Gone.' },
+    GONE: { description: 'The receiver answered 410 Gone, or Discord answered 404 for a deleted webhook.' },
     FAILING: { description: 'Every delivery failed for SKEP_WEBHOOK_DISABLE_HOURS hours.' },
   } satisfies Record<DisabledReason, { description: string }>,
 });

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { readLog } from '../../../../../lab/processes.ts';
 import { openCertificate } from '../../../../../server/api/certificate.ts';
 import { at } from '../../../../support/at.ts';
@@ -335,4 +335,22 @@ it('warns of a stack that it does not know', async () => {
   expect((await perform('createNotificationChannel', input)).warnings).toMatchObject([
     { code: 'STACK_UNKNOWN', message: expect.stringContaining('no stack shpo') },
   ]);
+});
+
+it('disables a channel whose Discord webhook was deleted, but retries a 404 of another receiver', async () => {
+  const [discord, other] = await Promise.all([startReceiver(), startReceiver()]);
+  onTestFinished(async () => void (await Promise.all([discord.close(), other.close()])));
+  discord.respondWith(404);
+  other.respondWith(404);
+  await createChannel('deleted', { type: 'DISCORD', url: discord.url });
+  await createChannel('missing', { type: 'JSON', url: other.url });
+  await createBrokenService('unheard');
+  const findFailing = async () =>
+    (await system.graphql('{ problems { kind nextStep { command } } }')).problems.find(
+      ({ kind }: any) => kind === 'DELIVERY_FAILING',
+    );
+  const { nextStep } = await until(findFailing, 'the channel is disabled');
+  expect(nextStep.command).toBe('skep notify update deleted --url-file FILE --enable');
+  await until(() => other.received.length > 1, 'the other channel retries');
+  expect(discord.received).toHaveLength(1);
 });
