@@ -16,7 +16,14 @@ import { resolveCluster, resolveRepository } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { readStoredVariables } from '../stack-source.ts';
-import { collectText, parseDuration, parseEnum, readDocument, readOrPromptPassword } from '../values.ts';
+import {
+  collectText,
+  parseDuration,
+  parseEnum,
+  readDocument,
+  readKey,
+  readOrPromptPassword,
+} from '../values.ts';
 import { chooseHostKeys, type HostKeyOptions } from './repo-host-keys.ts';
 
 type SettingOptions = HostKeyOptions & {
@@ -29,6 +36,7 @@ type SettingOptions = HostKeyOptions & {
   deployKeyType?: DeployKeyType;
   variablesFile?: string[];
   skipCheck?: boolean;
+  webhookSecretFile?: string;
   output?: string;
 };
 type UpdateOptions = SettingOptions & {
@@ -72,7 +80,13 @@ const readSettings = async (session: Session, options: SettingOptions, showsSecr
       'Other users of this machine can see a token in arguments.',
       'Pipe it: --password-stdin',
     );
-  const files = [caFile, options.hostKeysFile, ...(variablesFile ?? []), passwordStdin && '-'];
+  const files = [
+    caFile,
+    options.hostKeysFile,
+    options.webhookSecretFile,
+    ...(variablesFile ?? []),
+    passwordStdin && '-',
+  ];
   if (files.filter((path) => path === '-').length > 1)
     throw usageError('Only one file can come from standard input.');
   if (output !== undefined && !showsSecret)
@@ -99,7 +113,11 @@ const formatSaved = (
     webhookSecret,
     operation,
   }: Omit<AddRepositoryMutation['addRepository'], 'operation'> & { operation: OperationFieldsFragment },
-  { showsSecret, output }: { showsSecret: boolean; output: string | undefined },
+  {
+    showsSecret,
+    showsUrl = showsSecret,
+    output,
+  }: { showsSecret: boolean; showsUrl?: boolean; output: string | undefined },
 ): string[] => {
   const name = operation.targets[0]?.name ?? '';
   const secretLines = showsSecret ? outputSecret(session, webhookSecret, output, []) : [];
@@ -110,7 +128,7 @@ const formatSaved = (
   return [
     wasFetched ? `${name} is at ${formatHead(repository)}` : name,
     ...(hasNewKey && repository ? [`Deploy key:      ${repository.deployKey}`] : []),
-    ...(showsSecret && repository ? [`Webhook URL:     ${repository.webhookUrl}`] : []),
+    ...(showsUrl && repository ? [`Webhook URL:     ${repository.webhookUrl}`] : []),
     ...secretLines.map((secret) => `Webhook secret:  ${secret}`),
   ];
 };
@@ -177,9 +195,15 @@ export const addRepoUpdate = (runtime: CliRuntime, repo: Command): Command =>
         .addOption(new Option('--remove-ca', 'trust the CAs of the system again').conflicts('caFile'))
         .option('--scan-host-keys', 'show the current SSH host keys, and trust them if you confirm')
         .option('--rotate-deploy-key', 'replace the deploy key, and print the new one')
-        .option('--rotate-webhook-secret', 'replace the webhook secret, and print the new one'),
+        .option('--rotate-webhook-secret', 'replace the webhook secret, and print the new one')
+        .addOption(
+          new Option(
+            '--webhook-secret-file <file>',
+            'use this webhook secret, such as a signing token of GitLab',
+          ).conflicts('rotateWebhookSecret'),
+        ),
     async (session, [reference = ''], options) => {
-      const { url, unset: unsetVariables, rotateDeployKey, rotateWebhookSecret } = options;
+      const { url, unset: unsetVariables, rotateDeployKey, rotateWebhookSecret, webhookSecretFile } = options;
       const showsSecret = rotateWebhookSecret === true;
       const settings = await readSettings(session, options, showsSecret);
       const { id: cluster } = await resolveCluster(session);
@@ -194,6 +218,7 @@ export const addRepoUpdate = (runtime: CliRuntime, repo: Command): Command =>
         unsetVariables,
         rotateDeployKey,
         rotateWebhookSecret,
+        webhookSecret: webhookSecretFile === undefined ? undefined : readKey(webhookSecretFile, 'secret'),
         hostKeys: hasNewHostKeys
           ? await chooseHostKeys(session, { cluster, url: url ?? current.url }, options)
           : undefined,
@@ -203,7 +228,11 @@ export const addRepoUpdate = (runtime: CliRuntime, repo: Command): Command =>
       const input = { cluster, repository: current.id, ...changes };
       const result = await performAction(session, UpdateRepositoryDocument, input, options, { secret: true });
       return reportResult(session, result, (operation, payload) =>
-        formatSaved(session, { ...payload, operation }, { showsSecret, output: options.output }),
+        formatSaved(
+          session,
+          { ...payload, operation },
+          { showsSecret, showsUrl: showsSecret || webhookSecretFile !== undefined, output: options.output },
+        ),
       );
     },
   );

@@ -72,9 +72,10 @@ export const RepositoryDialog = ({
     deployKeyType: '' as DeployKeyType | '',
     rotateDeployKey: false,
     rotateWebhookSecret: false,
+    webhookSecret: '',
   });
   const change = (patch: Partial<typeof draft>): void => setDraft((previous) => ({ ...previous, ...patch }));
-  const bindText = (key: 'name' | 'branch' | 'interval' | 'username' | 'password') => ({
+  const bindText = (key: 'name' | 'branch' | 'interval' | 'username' | 'password' | 'webhookSecret') => ({
     value: draft[key],
     onChange: (value: string) => change({ [key]: value }),
   });
@@ -104,6 +105,7 @@ export const RepositoryDialog = ({
       unsetVariables: current.variableNames.filter((name) => !variables.some((row) => row.name === name)),
       rotateDeployKey: sshHost !== null && draft.rotateDeployKey,
       rotateWebhookSecret,
+      webhookSecret: (!rotateWebhookSecret && draft.webhookSecret) || null,
       dryRun,
     };
     return (await request(UpdateRepositoryDocument, { input })).saved;
@@ -210,6 +212,15 @@ export const RepositoryDialog = ({
             label="Replace the webhook secret"
             isOn={draft.rotateWebhookSecret}
             onChange={(isOn) => change({ rotateWebhookSecret: isOn })}
+          />
+        )}
+        {current && !draft.rotateWebhookSecret && (
+          <TextField
+            label="Signing token of GitLab"
+            hint="It replaces the webhook secret."
+            type="password"
+            autoComplete="new-password"
+            {...bindText('webhookSecret')}
           />
         )}
         {current && sshHost && (

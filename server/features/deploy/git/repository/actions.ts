@@ -20,6 +20,7 @@ import {
   secretFields,
   settingFields,
   updateFields,
+  updateSecretFields,
 } from './input.ts';
 import { repositoryRemoved } from './poller.ts';
 import type { RepositoryService } from './repositories.ts';
@@ -119,7 +120,13 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
       const clusterId = findCluster(deps.clusters, cluster, deps.scopeOf, requester).id;
       checkPlainHttp(deps, settings.url, requester);
       const id = uuidv7();
-      const update = { ...settings, unsetVariables: [], rotateDeployKey: false, rotateWebhookSecret: false };
+      const update = {
+        ...settings,
+        unsetVariables: [],
+        rotateDeployKey: false,
+        rotateWebhookSecret: false,
+        webhookSecret: null,
+      };
       return {
         clusterId,
         plan: { ...sealUpdate(deps, id, update), clusterId, name, url: settings.url },
@@ -170,7 +177,7 @@ export const updateRepositoryAction = (
     traits: { stackAccess: 'none' },
     writes: null,
     writesServerData: true,
-    secrets: secretFields,
+    secrets: updateSecretFields,
     namedTargets: ({ repository }) => [toTarget(repository)],
     resolve: async ({ cluster, repository, ...update }, requester) => {
       const { id, resolved } = resolveRepository(deps, cluster, repository, requester);

@@ -65,7 +65,11 @@ export const applyUpdate = async (
         name: before.name,
       })
     : null;
-  const webhookSecret = update.rotateWebhookSecret ? null : before.secrets?.webhookSecret;
+  if (update.webhookSecret && update.rotateWebhookSecret)
+    throw badInput('a webhook secret cannot be both supplied and generated');
+  const webhookSecret = update.rotateWebhookSecret
+    ? null
+    : (update.webhookSecret ?? before.secrets?.webhookSecret);
   return {
     ...before,
     url: url.href,

@@ -96,6 +96,7 @@ export const settingFields = {
 };
 
 export const secretFields = ['password', 'variables', 'caCertificate'];
+export const updateSecretFields = [...secretFields, 'webhookSecret'];
 
 export const updateFields = {
   ...settingFields,
@@ -103,5 +104,10 @@ export const updateFields = {
   unsetVariables: optional(z.array(z.string().max(255)).max(maxVariables), []),
   rotateDeployKey: optional(z.boolean(), false),
   rotateWebhookSecret: optional(z.boolean(), false),
+  webhookSecret: optional(
+    singleLine(255)
+      .min(24, 'must have at least 24 characters')
+      .regex(/^(?!whsec_)|^whsec_[a-z\d+/]{32,}={0,2}$/i, 'is not a complete signing token'),
+  ),
 };
 export type RepositoryUpdate = z.output<z.ZodObject<typeof updateFields>>;

@@ -16,16 +16,30 @@ const maxBodyBytes = 25 * 1_048_576;
 const hash = (text: unknown): Buffer => createHash('sha256').update(String(text)).digest();
 const isEqual = (header: unknown, expected: string): boolean => timingSafeEqual(hash(header), hash(expected));
 
-/** The body is not retained, so unauthenticated callers cannot fill the memory. */
-const signBody = async (request: IncomingMessage, secret: string): Promise<string> => {
-  const hmac = createHmac('sha256', secret);
+const signingTokenPrefix = 'whsec_';
+
+/**
+ * Returns the plain signature, and that of Standard Webhooks, which GitLab uses with a signing token.
+ * The body is not retained, so unauthenticated callers cannot fill the memory.
+ */
+const signBody = async (
+  request: IncomingMessage,
+  secret: string,
+): Promise<{ signature: string; standardSignature: string }> => {
+  const { 'webhook-id': id, 'webhook-timestamp': timestamp } = request.headers;
+  const standardKey = secret.startsWith(signingTokenPrefix)
+    ? Buffer.from(secret.slice(signingTokenPrefix.length), 'base64')
+    : secret;
+  const plain = createHmac('sha256', secret);
+  const standard = createHmac('sha256', standardKey).update(`${id}.${timestamp}.`);
   let bytes = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     bytes += chunk.length;
     if (bytes > maxBodyBytes) throw new Failure('BAD_USER_INPUT', 'the body is larger than 25 MiB');
-    hmac.update(chunk);
+    plain.update(chunk);
+    standard.update(chunk);
   }
-  return hmac.digest('hex');
+  return { signature: plain.digest('hex'), standardSignature: `v1,${standard.digest('base64')}` };
 };
 
 export const createGitWebhookEndpoint = ({
@@ -45,19 +59,23 @@ export const createGitWebhookEndpoint = ({
       const id = url.slice(gitWebhookPath.length).split('?', 1)[0] ?? '';
       // An unknown id is treated like a wrong secret, so that it reveals nothing.
       const secret = repositories.getStored(id)?.secrets?.webhookSecret ?? randomBytes(32).toString('hex');
-      const signature = await signBody(request, secret);
+      const { signature, standardSignature } = await signBody(request, secret);
+      const standardSignatures = headers['webhook-signature']?.toString().split(' ') ?? [];
       const isAuthentic =
         isEqual(headers['x-hub-signature-256'], `sha256=${signature}`) ||
         // Bitbucket signs with SHA-256 in the header that GitHub uses for SHA-1.
         isEqual(headers['x-hub-signature'], `sha256=${signature}`) ||
         isEqual(headers['x-gitea-signature'] ?? headers['x-forgejo-signature'], signature) ||
-        isEqual(headers['x-gitlab-token'], secret);
+        isEqual(headers['x-gitlab-token'], secret) ||
+        standardSignatures.some((candidate) => isEqual(candidate, standardSignature));
       if (!isAuthentic) {
         await attempts.recordFailure(getSourceAddress(request));
         throw new Failure(
           'UNAUTHENTICATED',
           'the webhook has a wrong secret or URL',
-          'create a new secret: skep repo update NAME --rotate-webhook-secret',
+          standardSignatures.length > 0
+            ? 'save the signing token: skep repo update NAME --webhook-secret-file FILE'
+            : 'create a new secret: skep repo update NAME --rotate-webhook-secret',
         );
       }
       repositories.fetchInBackground(id);

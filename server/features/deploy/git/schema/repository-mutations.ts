@@ -98,6 +98,9 @@ payloadMutation(updateRepositoryMutation, {
     unsetVariables: t.stringList({ description: 'The names of variables to remove.' }),
     rotateDeployKey: t.boolean({ description: 'Replace the deploy key. Default false.' }),
     rotateWebhookSecret: t.boolean({ description: 'Replace the webhook secret. Default false.' }),
+    webhookSecret: t.string({
+      description: 'Use this webhook secret, such as the signing token that GitLab generates (`whsec_…`).',
+    }),
   }),
   payload,
 });

@@ -3,6 +3,7 @@ import { createHmac } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { buildWebhookHeaders } from '../../../../../server/features/monitoring/webhooks/deliver.ts';
 import { type RepositoryFixture, startRepositoryFixture } from '../../../../support/git/fixture.ts';
 import { type GitServer, startGitServer } from '../../../../support/git/http-server.ts';
 import { createPerform } from '../../../../support/perform.ts';
@@ -183,6 +184,30 @@ describe('repositories', () => {
     const rotated = (await update('hooked', { rotateWebhookSecret: true })).payload.webhookSecret;
     expect(await post({ 'X-Gitlab-Token': webhookSecret })).toBe(401);
     expect(await post({ 'X-Gitlab-Token': rotated })).toBe(202);
+  });
+
+  it('fetch on a webhook that GitLab signs with its own token', async () => {
+    const { add, update, waitForHead } = fixture;
+    const origin = await createOrigin('signed');
+    const { repository } = (await add('signed', origin.url)).payload;
+    const token = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
+    const body = '{"object_kind":"push"}';
+    const post = (sentBody = body) =>
+      fetch(repository.webhookUrl, {
+        method: 'POST',
+        headers: buildWebhookHeaders('1', new Date(), body, [token]),
+        body: sentBody,
+      });
+    expect(await (await post()).text()).toContain('--webhook-secret-file');
+    await expect(update('signed', { webhookSecret: token.slice(0, 30) })).rejects.toThrow('not a complete');
+    expect((await update('signed', { webhookSecret: `${token}\n` })).failure).toBeNull();
+    expect((await post(`${body} `)).status).toBe(401);
+    const id = await origin.commit({});
+    expect((await post()).status).toBe(202);
+    await waitForHead('signed', id);
+    const records = await fixture.system.graphql('{ auditLog(first: 5) { edges { node { input } } } }');
+    expect(JSON.stringify(records)).toContain('webhookSecret');
+    expect(JSON.stringify(records)).not.toContain(token);
   });
 
   it('fetch once more for any number of webhooks that arrive during a fetch', async () => {
