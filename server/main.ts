@@ -5,12 +5,12 @@ import { getErrorMessage } from '../shared/error-message.ts';
 import { findAddressWarnings } from './api/address-warnings.ts';
 import type { App } from './app.ts';
 import { findSettingTypos, readConfig } from './config/config.ts';
-import { findNodeWarnings } from './config/node-support.ts';
 import { type FirstStart, formatFirstStart } from './first-start.ts';
 import { describeDamage } from './platform/database/damage.ts';
 import { DatabaseError } from './platform/database/database-error.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { createLog } from './platform/log.ts';
+import { findNodeWarnings } from './platform/node-support.ts';
 import { setStartupFlags } from './platform/v8-flags.ts';
 
 const findExistingPath = (paths: readonly string[]): string | undefined =>

@@ -1,6 +1,6 @@
 // The server warns of a Node.js that no longer gets security fixes.
 import { expect, it } from 'vitest';
-import { findNodeWarnings } from '../../server/config/node-support.ts';
+import { findNodeWarnings } from '../../server/platform/node-support.ts';
 
 it.each([
   ['20.19.0', '2027-01-02', 1],

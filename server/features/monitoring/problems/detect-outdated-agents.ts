@@ -2,10 +2,10 @@
 // Each cluster gets one note of each kind.
 
 import { formatNames } from '../../../../shared/format-names.ts';
-import { isNodeEndOfLife } from '../../../config/node-support.ts';
 import { getHostClusterId, type Host, isRetiredAndOffline } from '../../../hosts/host.ts';
 import { allowsUpdate } from '../../../hosts/update-agents.ts';
 import { mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
+import { isNodeEndOfLife } from '../../../platform/node-support.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { compareVersions } from '../../../swarm/clusters/managers/suitable-managers.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';

@@ -1,5 +1,6 @@
 // Why tasks do not run, and the list of problems, through the API.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { isNodeEndOfLife } from '../../../../../server/platform/node-support.ts';
 import { engines, enginesLabel } from '../../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../../support/perform.ts';
 import { gracefulCommand } from '../../../../support/services.ts';
@@ -133,7 +134,13 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
       const { code, out, err } = await skep(`${command} --quiet`);
       expect({ code, ids: out.trimEnd().split('\n').sort(), err }).toEqual({
         code: 0,
-        ids: [`engine-faults:${cluster}`, 'no-backup:backup'],
+        ids: [
+          ...(isNodeEndOfLife(process.versions.node, new Date())
+            ? [`agent-runtime-unsupported:${cluster}`]
+            : []),
+          `engine-faults:${cluster}`,
+          'no-backup:backup',
+        ],
         err: '',
       });
     }
