@@ -145,6 +145,7 @@ export async function startAgent({
       serviceRules,
       update: createUpdateAgent(config),
       startPinHolds: pinHolds.start,
+      sendReport: reporter.flush,
       clock,
       volumeDeps,
       network,

@@ -207,8 +207,14 @@ export const commands = {
   }),
   ReadConfigData: defineCommand('read', 'swarm-secrets', { id: stringSchema }),
   ReadConfigs: defineCommand('read', 'swarm-secrets', { withoutServices }),
-  /** Counts the host’s containers, and finds out why the `endedTasks` ended. */
-  ReadContainers: defineCommand('read', 'reads', { endedTasks: z.nullish(stringListSchema) }),
+  /**
+   * Counts the host’s containers, and finds out why the `endedTasks` ended. With `sendsReport`, the agent first
+   * brings its report up to date.
+   */
+  ReadContainers: defineCommand('read', 'reads', {
+    endedTasks: z.nullish(stringListSchema),
+    sendsReport: z.nullish(booleanSchema),
+  }),
   /** Lists the addresses to which this host's overlay networks send their traffic. */
   ReadDataPathAddresses: defineCommand('read', 'probes', {}),
   /** Takes minutes if volumes are large. */

@@ -69,6 +69,7 @@ export type Execute = (body: CommandBody) => Promise<ExecutionResult>;
  * @param hostRoot - the folder at which the agent sees the host's files
  * @param serviceRules - the host access that services may have; none by default
  * @param update - replaces this agent's program
+ * @param sendReport - resolves when the server has the host's current report
  * @param volumeDeps - shared with the streams that copy volumes
  */
 export function createExecute({
@@ -82,6 +83,7 @@ export function createExecute({
   startPinHolds = () => {
     throw new CommandFailure('FAILED', 'ENGINE_ERROR', 'this agent has no state folder');
   },
+  sendReport = async () => {},
   clock = createClock(),
   volumeDeps = { engine, holders: createHolders({ engine, clock }), hostRoot, stateFolder: null, clock },
   network = systemNetwork,
@@ -93,6 +95,7 @@ export function createExecute({
   serviceRules?: ServiceRules;
   update?: UpdateAgent;
   startPinHolds?: (order: CommandBodyOf<'HoldPins'>) => void;
+  sendReport?: () => Promise<void>;
   clock?: Clock;
   volumeDeps?: VolumeDeps;
   network?: HostNetwork;
@@ -135,7 +138,10 @@ export function createExecute({
     ReadCluster: readClusterChanges,
     ReadConfigData: (body) => readConfigData(engine, body.id),
     ReadConfigs: (body) => readSecretsOrConfigs(engine, 'configs', body),
-    ReadContainers: (body) => readContainers(engine, body),
+    ReadContainers: async (body) => {
+      if (body.sendsReport) await sendReport();
+      return readContainers(engine, body);
+    },
     ReadDataPathAddresses: () => readDataPathAddresses(engine),
     ReadDisk: readDiskOnce,
     ReadImage: (body) => readImage(engine, body),

@@ -93,6 +93,8 @@ export function createReporter({ observe, clock, log }: { observe: ObserveHost; 
     },
     /** Polls now. Concurrent calls share one poll, which starts after the last of them. */
     poll: (): void => void poll(),
+    /** Polls now, and resolves when the server has received any change. */
+    flush: (): Promise<void> => poll(),
     /**
      * Polls after a short delay. The change is already reported another way, and the engine should first
      * serve the requests that react to it.

@@ -13,6 +13,7 @@ import { toHostReference } from '../../../hosts/host-reference.ts';
 import { checkAddressPool } from '../../../hosts/preflight/address-pool.ts';
 import { checkFirewallBackends, checkRootless } from '../../../hosts/preflight/check-hosts.ts';
 import { formatSettingRemedy, getSwarmIncompatibility } from '../../../hosts/preflight/engine-faults.ts';
+import { refreshReport } from '../../../hosts/refresh-report.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction, type ResolvedAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
@@ -209,6 +210,8 @@ export const initClusterAction = (
     },
     isReachable: async ({ host }) => agentConnections.get(host) !== null,
     validate: async (plan, operation) => {
+      const reported = getReachableHost(deps, plan.host);
+      if (reported.report?.swarm?.localState !== 'INACTIVE') await refreshReport(commands, reported);
       const member = getReachableHost(deps, plan.host);
       const existing = findOwnCluster(clusters, member);
       if (existing) {

@@ -6,6 +6,7 @@ import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import { checkNetworkSubnets } from '../../../hosts/preflight/address-pool.ts';
 import { checkFirewallBackends, checkRootless } from '../../../hosts/preflight/check-hosts.ts';
+import { refreshReport } from '../../../hosts/refresh-report.ts';
 import type { ValidationWithEffect } from '../../../operations/action.ts';
 import type { Guard, Operation, Warning } from '../../../operations/operation.ts';
 import { predictUnchanged } from '../../../operations/unchanged.ts';
@@ -47,6 +48,7 @@ import {
   authorizeMemberChanges,
   checkMemberIsUp,
   compareMember,
+  listMembers,
   needsChange,
   type RepeatedJoin,
   toRejoinedNode,
@@ -165,6 +167,7 @@ export const validateJoin = async (
   const { cluster: id, role, availability, restore } = plan;
   const { actor } = operation;
   const cluster = getWritableCluster(deps, id);
+  await Promise.all(listMembers(deps, plan).map(({ host }) => refreshReport(deps.commands, host)));
   const state = await deps.read.fresh(id);
   const { nodes } = state;
   const guards: Guard[] = [];

@@ -32,7 +32,7 @@ export const leaveSwarmAction = (deps: LeaveDeps, warnAboutRemoval: WarnAboutRem
     ...leaveSwarmMutation,
     traits: { stackAccess: 'none', outOfService: { isLeave: true }, waitsForTasks: 'never' },
     namedTargets: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
-    resolve: async (input, requester) => resolveLeave(deps, input, requester),
+    resolve: (input, requester) => resolveLeave(deps, input, requester),
     isReachable: async ({ clusterId, members, force }) =>
       members.every(({ hostId }) => deps.agentConnections.get(hostId) !== null) &&
       (force ||

@@ -7,6 +7,7 @@ import { findHost, findHostsOfOneCluster } from '../../../hosts/actions.ts';
 import { listCopies } from '../../../hosts/copies.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { hostOffline } from '../../../hosts/host.ts';
+import { refreshReport } from '../../../hosts/refresh-report.ts';
 import type { ResolvedAction, ValidationResult, ValidationWithEffect } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
@@ -49,12 +50,15 @@ export type LeaveDeps = LeaveAsCloneDeps & NodeEffectDeps & ForcedLeaveDeps;
 const getCurrentNodeId = (host: Host): string | null =>
   host.report?.swarm && host.report.swarm.localState !== 'INACTIVE' ? (host.report.swarm.nodeId ?? '') : null;
 
-export const resolveLeave = (
+export const resolveLeave = async (
   deps: LeaveDeps,
   { hosts: references, force }: z.infer<typeof leaveInputSchema>,
   requester: Requester,
-): ResolvedAction<LeavePlan> => {
-  const { found, clusterId } = findHostsOfOneCluster(deps.hosts, references, deps.scopeOf(requester));
+): Promise<ResolvedAction<LeavePlan>> => {
+  const findHosts = () => findHostsOfOneCluster(deps.hosts, references, deps.scopeOf(requester));
+  const outsiders = findHosts().found.filter((host) => getCurrentNodeId(host) === null);
+  await Promise.all(outsiders.map((host) => refreshReport(deps.commands, host)));
+  const { found, clusterId } = findHosts();
   const place = wholeCluster(clusterId);
   if (force && !deps.authorize(requester.actor, 'cluster:force', place))
     throw needsPermission(deps, requester.actor, place, 'leaving by force', 'cluster:force');
