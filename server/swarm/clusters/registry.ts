@@ -17,6 +17,7 @@ import { forgetTokenRotations } from './changes/token-actors.ts';
 import type { ProtectionLevel } from './cluster.ts';
 import { type Cluster, type ObservedNode, protectsData, toClusterScalars } from './cluster.ts';
 import { getInitialHealth } from './health/node-health.ts';
+import { replaceUnspecifiedAddress } from './observe/observation.ts';
 
 export type Clusters = Awaited<ReturnType<typeof createClusters>>;
 
@@ -126,7 +127,7 @@ export const createClusters = async ({
   const clusters = new Map<string, Cluster>();
   const readStoredNodes = async (clusterId: string): Promise<ObservedNode[]> =>
     (await db.read.node.findMany({ where: { clusterId } })).map(({ observationJson, unexplained }) => {
-      const stored = JSON.parse(observationJson);
+      const stored = replaceUnspecifiedAddress(JSON.parse(observationJson));
       // The defaults are for rows that were stored before these fields existed.
       return { downSince: null, hostId: null, health: getInitialHealth(stored), ...stored, unexplained };
     });

@@ -73,7 +73,8 @@ export const createConstraintMatcher = (text: string): ((node: NodeObservation) 
   const constraint = parseConstraint(text);
   if (!constraint) return () => true;
   const { key, isEqual, value } = constraint;
-  if (key.toLowerCase() === 'node.ip') return (node) => isAddressIn(node.status.address, value) === isEqual;
+  if (key.toLowerCase() === 'node.ip')
+    return (node) => isAddressIn(node.listedAddress ?? node.status.address, value) === isEqual;
   if (getPinnedName(text) !== null) return (node) => isPinValue(getAttribute(node, key));
   const expected = value.toLowerCase();
   return (node) => {

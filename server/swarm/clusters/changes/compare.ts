@@ -23,6 +23,7 @@ const toComparable = ({
   hostId: ______,
   health: _______,
   requests: ________,
+  listedAddress: _________,
   ...node
 }: ObservedNode) => node;
 
@@ -44,6 +45,20 @@ export const isUserChange = ({ path }: Change): boolean =>
   path === 'role' || path === 'availability' || path === 'labels' || path.startsWith('labels.');
 
 /**
+ * A node that Docker starts to list at 0.0.0.0 has not moved, although it may advertise another address than the
+ * managers saw. Only a new manager address is a change.
+ */
+const keepKnownAddress = (
+  before: ObservedNode | undefined,
+  { status, managerStatus, listedAddress }: NodeObservation,
+): NodeObservation['status'] => {
+  if (!listedAddress || !before || ['', listedAddress].includes(before.status.address)) return status;
+  const hasMoved =
+    managerStatus && before.managerStatus && managerStatus.address !== before.managerStatus.address;
+  return hasMoved ? status : { ...status, address: before.status.address };
+};
+
+/**
  * Keeps the higher version, so that a read through a lagging manager reverts nothing. Raft membership is not
  * versioned and is taken from the latest read.
  * @param isOld whether the node was read again after this read started.
@@ -61,6 +76,7 @@ const mergeObservation = (
       : { ...before, managerStatus: observed.managerStatus, observedRole: observed.observedRole };
   return {
     ...observed,
+    status: keepKnownAddress(before, observed),
     unexplained: before?.unexplained ?? false,
     downSince: getDownSince(before, observed),
     hostId: before?.hostId ?? null,

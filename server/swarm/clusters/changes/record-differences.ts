@@ -34,7 +34,15 @@ const auditActions = { ADDED: 'nodeAdded', UPDATED: 'nodeChanged', REMOVED: 'nod
  * the cluster.
  */
 export const toNodeScalars = (node: ObservedNode): unknown => {
-  const { tlsInfo: _, unexplained: __, hostId: ___, faults: ____, requests: _____, ...scalars } = node;
+  const {
+    tlsInfo: _,
+    unexplained: __,
+    hostId: ___,
+    faults: ____,
+    requests: _____,
+    listedAddress: ______,
+    ...scalars
+  } = node;
   return scalars;
 };
 

@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { NodeEventBuffer } from '../../../../protocol/results/cluster.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
+import { getNodeAddress } from '../../../../shared/node-address.ts';
 import { redactFields } from '../../../../shared/redact.ts';
 import { optional } from '../../../operations/input.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
@@ -92,6 +93,21 @@ const sortByKey = (labels: Record<string, string>): Record<string, string> =>
  */
 const computeCaDigest = (trustRoot: string): string => createHash('sha256').update(trustRoot).digest('hex');
 
+/**
+ * Docker lists a manager at 0.0.0.0 once it has registered with itself as the leader. Its advertised address takes
+ * that place. `listedAddress` keeps Docker's value, which `node.ip` constraints are matched against.
+ */
+export const replaceUnspecifiedAddress = <Node extends Parameters<typeof getNodeAddress>[0]>(
+  node: Node,
+): Node & { listedAddress?: string } =>
+  node.status.address === '0.0.0.0'
+    ? {
+        ...node,
+        status: { ...node.status, address: getNodeAddress(node) },
+        listedAddress: node.status.address,
+      }
+    : node;
+
 const toNodeObservation = ({
   ID,
   Spec,
@@ -101,7 +117,7 @@ const toNodeObservation = ({
   ...node
 }: z.infer<typeof engineNodeSchema>) => {
   const { Platform, Resources, Engine } = Description ?? {};
-  return {
+  return replaceUnspecifiedAddress({
     id: ID,
     hostname: Description?.Hostname ?? '',
     /** The desired role (`Spec.Role`). */
@@ -133,7 +149,7 @@ const toNodeObservation = ({
     updatedAt: node.UpdatedAt,
     /** `Version.Index`, which increases with every write, including status updates. */
     version: node.Version.Index,
-  };
+  });
 };
 /** One node as a manager listed it. */
 export type NodeObservation = ReturnType<typeof toNodeObservation>;

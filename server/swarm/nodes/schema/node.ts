@@ -42,7 +42,10 @@ const NodeStatusRef = builder.objectRef<NodeView['status']>('NodeStatus').implem
   fields: (t) => ({
     state: t.expose('state', { type: NodeStateEnum }),
     message: t.exposeString('message'),
-    address: t.exposeString('address', { description: 'The address that the managers see.' }),
+    address: t.exposeString('address', {
+      description:
+        'The address that the managers see. Where Docker lists a manager at 0.0.0.0, its earlier or advertised address.',
+    }),
   }),
 });
 const PlatformRef = builder.objectRef<NodeView['platform']>('Platform').implement({
