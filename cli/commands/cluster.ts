@@ -60,6 +60,12 @@ const fetchProtection = async (session: Session, id: string): Promise<Protection
   }
 };
 
+const formatReachability = ({ state, quorum: { reachable, tolerates } }: ClusterDetails): string => {
+  if (state === 'UNREACHABLE') return 'state unknown';
+  if (state === 'NO_LEADER') return 'no leader';
+  return `${reachable} reachable, ${tolerates < 0 ? 'quorum lost' : `${tolerates} can fail`}`;
+};
+
 const formatCluster = (
   cluster: ClusterDetails & { protectData: boolean; protection: ProtectionLevel },
 ): string =>
@@ -68,7 +74,7 @@ const formatCluster = (
     `Name:\t\t\t${cluster.name}`,
     `State:\t\t\t${formatClusterState(cluster)}`,
     `Nodes:\t\t\t${cluster.counts.nodes}, ${cluster.counts.ready} ready, ${cluster.counts.active} active`,
-    `Managers:\t\t${cluster.quorum.managers}, ${cluster.quorum.reachable} reachable, ${cluster.quorum.tolerates < 0 ? 'quorum lost' : `${cluster.quorum.tolerates} can fail`}`,
+    `Managers:\t\t${cluster.quorum.managers}, ${formatReachability(cluster)}`,
     ...(cluster.quorum.advice ? [`Advice:\t\t\t${translateLegacyText(cluster.quorum.advice)}`] : []),
     `Root CA:\t\t${cluster.caDigest ?? 'unknown'}${cluster.rootRotationInProgress ? ' (rotation in progress)' : ''}`,
     ...cluster.joinTokens.map(formatToken),

@@ -12,12 +12,22 @@ export const formatClusterState = ({
 }: Pick<ClusterFieldsFragment, 'state' | 'isHealthy'>): string =>
   state !== 'HEALTHY' && state !== 'AT_RISK' ? capitalize(state) : isHealthy ? 'Healthy' : 'Has problems';
 
+/** The numbers of a cluster that cannot be read are those of its last read. An election is no lost quorum. */
+const formatTolerance = ({ state, quorum }: ClusterFieldsFragment): string => {
+  if (state === 'UNREACHABLE') return 'unknown';
+  if (state === 'NO_LEADER') return 'no leader';
+  return quorum.tolerates < 0 ? 'quorum lost' : String(quorum.tolerates);
+};
+
 export const clusterColumns: Column<ClusterFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['STATE', formatClusterState],
-  ['NODES', ({ counts }) => `${counts.ready}/${counts.nodes}`],
-  ['MANAGERS', ({ quorum }) => `${quorum.reachable}/${quorum.managers}`],
-  ['CAN LOSE', ({ quorum }) => (quorum.tolerates < 0 ? 'quorum lost' : String(quorum.tolerates))],
+  ['NODES', ({ state, counts }) => `${state === 'UNREACHABLE' ? '?' : counts.ready}/${counts.nodes}`],
+  [
+    'MANAGERS',
+    ({ state, quorum }) => `${state === 'UNREACHABLE' ? '?' : quorum.reachable}/${quorum.managers}`,
+  ],
+  ['CAN LOSE', formatTolerance],
   ['ADOPTED', ({ adoptedAt }) => (adoptedAt === null ? 'no' : formatTimeAgo(adoptedAt))],
 ];

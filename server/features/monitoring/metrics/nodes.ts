@@ -1,5 +1,6 @@
 // Gauges for the last observed state of nodes.
 import { type Cluster, isStale, type ObservedNode } from '../../../swarm/clusters/cluster.ts';
+import { isNodeUp } from '../../../swarm/clusters/health/node-presence.ts';
 import { isReachable } from '../../../swarm/clusters/health/quorum.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { createGaugeFactory, gauge, type MetricSource } from './family.ts';
@@ -35,8 +36,8 @@ export const createNodeMetrics = (clusters: Pick<Clusters, 'list'>): readonly Me
     ),
     nodeGauge(
       'skep_node_up',
-      '1: the node is Ready. Absent while the server cannot write.',
-      ({ cluster, node }) => (cluster.unrecordedSince ? null : node.status.state === 'READY'),
+      '1: the node is Ready, and its health is not DOWN. Absent while the server cannot write, or neither managers nor its agent confirm it.',
+      ({ cluster, node }) => (cluster.unrecordedSince ? null : isNodeUp(cluster, node)),
     ),
     gauge(
       {

@@ -6,11 +6,13 @@ import {
   type Cluster,
   getReportedClusterState,
   getStaleSince,
+  type ObservedNode,
   protectsData,
   tokenRoles,
 } from '../cluster.ts';
 import { requireCluster } from '../find.ts';
 import { getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
+import { isNodeUp } from '../health/node-presence.ts';
 import { getReminders } from '../health/reminders.ts';
 import { parseSwarmSettings } from '../settings.ts';
 import { ClusterStateEnum, ProtectionLevelEnum } from './enums.ts';
@@ -21,23 +23,26 @@ import { SettingsRef } from './settings.ts';
 import { UnlockKeyRef } from './unlock-key.ts';
 import { WatcherRef } from './watcher.ts';
 
+const listUpNodes = (cluster: Cluster): ObservedNode[] =>
+  [...cluster.nodes.values()].filter((node) => isNodeUp(cluster, node));
+
 const CountsRef = builder.objectRef<Cluster>('ClusterCounts').implement({
   description: 'Numbers of a cluster’s nodes, by role and state.',
   ...projectionFields({ itself: ['nodes', 'ready', 'managers', 'active'] }),
   fields: (t) => ({
     nodes: t.int({ resolve: ({ nodes }) => nodes.size }),
     ready: t.int({
-      resolve: ({ nodes }) => [...nodes.values()].filter(({ status }) => status.state === 'READY').length,
+      description:
+        'Ready nodes whose health is not DOWN. While the cluster cannot be read, only those that their agents confirm.',
+      resolve: (cluster) => listUpNodes(cluster).length,
     }),
     managers: t.int({
       resolve: ({ nodes }) => [...nodes.values()].filter(({ role }) => role === 'MANAGER').length,
     }),
     active: t.int({
       description: 'Ready and ACTIVE nodes, which can start tasks.',
-      resolve: ({ nodes }) =>
-        [...nodes.values()].filter(
-          ({ status, availability }) => status.state === 'READY' && availability === 'ACTIVE',
-        ).length,
+      resolve: (cluster) =>
+        listUpNodes(cluster).filter(({ availability }) => availability === 'ACTIVE').length,
     }),
   }),
 });

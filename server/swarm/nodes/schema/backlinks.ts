@@ -7,6 +7,7 @@ import { getHostNodeId } from '../../../hosts/host.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { OperationTargetRef } from '../../../operations/schema/operation.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
+import { findDownSince } from '../../clusters/health/node-presence.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { findSuccessor } from '../../clusters/successor.ts';
 import { hasNotEnded } from '../../tasks/tasks.ts';
@@ -84,10 +85,11 @@ builder.objectField(TaskRef, 'unknownSince', (t) =>
     type: 'DateTime',
     nullable: true,
     description:
-      'When its node went Down, if the task had not ended. `state` is then only what the node last reported. Otherwise null.',
+      'When its node went down, by its status or its health, if the task had not ended. `state` is then only what the node last reported. Otherwise null.',
     resolve: (task, _, context) => {
       const node = hasNotEnded(task) ? findVisibleNode(task.nodeId, context) : null;
-      return node?.status.state === 'DOWN' ? new Date(node.downSince ?? node.updatedAt) : null;
+      const downSince = node && findDownSince(node);
+      return downSince ? new Date(downSince) : null;
     },
   }),
 );

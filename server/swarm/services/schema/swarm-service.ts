@@ -5,6 +5,7 @@ import type { Context } from '../../../graphql/context.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
+import { findDownSince } from '../../clusters/health/node-presence.ts';
 import { getServicePlace } from '../../clusters/object-rules/stack-scope.ts';
 import { LabelRef } from '../../nodes/schema/node.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
@@ -137,9 +138,7 @@ const getDownNodeIds = (cluster: Cluster | null): ReadonlySet<string> => {
   if (cluster === null) return new Set();
   const cached = downNodeIdsByCluster.get(cluster);
   if (cached) return cached;
-  const down = new Set(
-    [...cluster.nodes.values()].flatMap(({ id, status }) => (status.state === 'DOWN' ? [id] : [])),
-  );
+  const down = new Set([...cluster.nodes.values()].flatMap((node) => (findDownSince(node) ? [node.id] : [])));
   downNodeIdsByCluster.set(cluster, down);
   return down;
 };

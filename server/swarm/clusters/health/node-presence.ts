@@ -1,0 +1,28 @@
+// Says whether a node counts as up. Docker's status lags behind a dead leader, and does not change without a quorum.
+import type { Cluster, ObservedNode } from '../cluster.ts';
+
+/** Returns since when the node has been down by Docker's status or by its health, or null if it is not. */
+export const findDownSince = ({
+  status,
+  health,
+  downSince,
+  updatedAt,
+}: Pick<ObservedNode, 'status' | 'updatedAt'> & Partial<Pick<ObservedNode, 'health' | 'downSince'>>):
+  | string
+  | null => {
+  if (status.state === 'DOWN') return downSince ?? updatedAt;
+  return health?.state === 'DOWN' ? (health.since ?? updatedAt) : null;
+};
+
+/** Returns null if the managers cannot be read, and no agent confirms that the node's engine runs. */
+export const isNodeUp = (
+  { readError }: Cluster,
+  { status, health, hostId }: ObservedNode,
+): boolean | null => {
+  if (status.state !== 'READY' || health.state === 'DOWN') return false;
+  const isUnconfirmed =
+    health.cause === 'AGENT_SILENT' ||
+    health.cause === 'ENGINE_DOWN' ||
+    (hostId === null && health.state === 'UNKNOWN');
+  return readError && isUnconfirmed ? null : true;
+};
