@@ -67,6 +67,7 @@ export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 
 type SwarmDeps = Omit<ClusterDeps, 'clusters' | 'managers'> & {
   config: {
+    dataDir: string;
     watchIntervalMs: number;
     objectsIntervalMs: number;
     ownHost: string;
@@ -107,12 +108,12 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
   });
   const pinWrites = createPinWrites(hosts);
   const publish = createClusterPublisher({ clusters, hosts, audit, gapRecovery, pinWrites, clock });
-  const recordReadError = createRecordReadError({ clusters, clock, log });
+  const recordReadError = createRecordReadError({ clusters, hosts, clock, log });
   const read = createClusterReader({ clusters, managers, listCluster, publish, recordReadError, clock });
   trackMemberships({ hosts, clusters, log });
   trackLeaderlessReports({ hosts, clusters, managers, recordReadError, clock });
   trackLockedManagers({ hosts, clusters, log });
-  const outages = await openOutages({ ...deps, reconnects });
+  const outages = await openOutages({ ...deps, reconnects, dataDir: config.dataDir });
   const discover = createClusterDiscovery({ clusters, hosts, log });
   const unlessLeaderless = createLeaderlessGuard({ clusters, hosts, clock });
   const watch = createClusterWatcher({

@@ -3,6 +3,7 @@
 import { createLoop } from '../../platform/loop.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
+import { createUnrecordedMarker } from './unrecorded-marker.ts';
 
 const intervalMs = 1_000;
 /** A lock or a failover of PostgreSQL that ends within this time changes nothing. */
@@ -18,9 +19,16 @@ export const createHealthExpiry = ({
   db,
   clusters,
   probe,
+  storeUnrecorded,
+  dataDir,
   clock,
   log,
-}: Pick<ClusterDeps, 'db' | 'clusters' | 'clock' | 'log'> & { probe: () => Promise<void> }) => {
+}: Pick<ClusterDeps, 'db' | 'clusters' | 'clock' | 'log'> & {
+  probe: () => Promise<void>;
+  storeUnrecorded: (since: Date) => Promise<void>;
+  dataDir: string;
+}) => {
+  const marker = createUnrecordedMarker(dataDir, log);
   const loop = createLoop({
     intervalMs,
     onError: (err) => log.warn({ err }, 'the recovery of the database could not be stored'),
@@ -47,6 +55,7 @@ export const createHealthExpiry = ({
     lastReads = new Map(clusters.list().map(({ id, observedAt }) => [id, observedAt]));
     if (nowMs - series.firstMs >= clock.workTimeoutMs(graceMs, graceMs / 2))
       clusters.markUnrecorded(series.since);
+    marker.update(clusters.getUnrecordedSince() !== null);
     if (!isProbing) startProbe();
   };
 
@@ -68,7 +77,17 @@ export const createHealthExpiry = ({
     for (const cluster of clusters.list())
       if (cluster.unrecordedSince && canResume(cluster))
         await clusters.change(cluster.id, () => ({ unrecordedSince: null }));
+    marker.update(clusters.getUnrecordedSince() !== null);
   };
 
-  return { start: (): void => loop.start(run), stop: loop.stop };
+  return {
+    start: async (): Promise<void> => {
+      // Clients may still hold the unknown health that the previous process reported. Once that is stored, the next
+      // diagnosis corrects it with an event.
+      const since = marker.previousSince;
+      if (since) await storeUnrecorded(since).catch(() => clusters.markUnrecorded(since));
+      loop.start(run);
+    },
+    stop: loop.stop,
+  };
 };

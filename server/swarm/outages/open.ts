@@ -33,6 +33,7 @@ export const openOutages = async ({
   ...deps
 }: Pick<ClusterDeps, 'db' | 'clusters' | 'hosts' | 'managers' | 'clock' | 'log'> & {
   reconnects: Reconnects;
+  dataDir: string;
   openOperations: () => readonly Operation[];
 }) => {
   const { db, clusters, hosts, clock, log } = deps;
@@ -74,7 +75,11 @@ export const openOutages = async ({
       await db.write(async (tx) => writeSetting(tx.$sql, lastAliveKey, at.toISOString()));
   };
 
-  const expiry = createHealthExpiry({ ...deps, probe: () => storeAlive(clock.now()) });
+  const expiry = createHealthExpiry({
+    ...deps,
+    probe: () => storeAlive(clock.now()),
+    storeUnrecorded: health.storeUnrecorded,
+  });
 
   let aliveDueMs = 0;
   let retentionDueMs = 0;
@@ -131,8 +136,8 @@ export const openOutages = async ({
       });
       // Once the server listens, nobody may see a history without the gap that its downtime left.
       await store.flush().catch(logError);
+      await expiry.start();
       loop.start(run);
-      expiry.start();
     },
     /** The agents that disconnect afterwards cause no outage. */
     stop: async (): Promise<void> => {

@@ -128,7 +128,27 @@ export const createHealthTracker = ({
       return { nodes };
     });
 
+  const publishInBatches = async (
+    clusterId: string,
+    changes: Parameters<typeof publish>[1],
+  ): Promise<void> => {
+    for (let start = 0; start < changes.length && clusters.find(clusterId); start += maxBatchSize) {
+      await publish(clusterId, changes.slice(start, start + maxBatchSize));
+      await yieldToEventLoop();
+    }
+  };
+
   return {
+    /** Stores the health that a server reports while it cannot write, for each node that lacks it. */
+    storeUnrecorded: async (unrecordedSince: Date): Promise<void> => {
+      for (const cluster of clusters.list()) {
+        const changes = [...cluster.nodes.values()].flatMap((node) => {
+          const health = getReportedHealth({ ...cluster, unrecordedSince }, node);
+          return health === node.health ? [] : [[node.id, health] as const];
+        });
+        await publishInBatches(cluster.id, changes);
+      }
+    },
     /** @returns whether all nodes are healthy, with no other diagnosis pending. */
     updateAll: async (): Promise<boolean> => {
       let areAllHealthy = true;
@@ -142,10 +162,7 @@ export const createHealthTracker = ({
           if (health) changes.push([node.id, health]);
           areAllHealthy &&= !health && node.health.state === 'HEALTHY';
         });
-        for (let start = 0; start < changes.length && clusters.find(cluster.id); start += maxBatchSize) {
-          await publish(cluster.id, changes.slice(start, start + maxBatchSize));
-          await yieldToEventLoop();
-        }
+        await publishInBatches(cluster.id, changes);
       }
       return areAllHealthy && candidates.size === 0;
     },

@@ -1,12 +1,13 @@
 // Health expires when the disk of the server is really full, and at once for an only manager that is drained.
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { postgresLacks } from '../../../support/database.ts';
 import { engines } from '../../../support/engines.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+import { connect, subscribe } from '../../../support/ws-subscriber.ts';
 import { type OutageLab, startOutageLab } from './outage-lab.ts';
 
 let lab: OutageLab;
@@ -72,5 +73,37 @@ it.runIf(process.getuid?.() === 0 && !postgresLacks('a local disk'))(
     rmSync(filler);
     await waitForHealth(worker, 'DOWN HOST_UNREACHABLE');
     await waitForHealth(manager, 'HEALTHY');
+  },
+);
+
+it.runIf(process.getuid?.() === 0 && !postgresLacks('a local disk'))(
+  'corrects the unknown health with an event if the server is restarted to free its disk',
+  async () => {
+    const { server, graphql } = lab.system;
+    const manager = lab.member(0);
+    const filler = join(mountPoint ?? expect.fail('the test before this one mounts the disk'), 'filler');
+    expect(() => writeFileSync(filler, Buffer.alloc(16 * 1_048_576))).toThrow('ENOSPC');
+    await lab.member(1).host.start();
+    await waitForHealth(manager, 'UNKNOWN NOT_RECORDED');
+    const { eventCursor: after } = await graphql('{ eventCursor }');
+    await server.stop();
+    rmSync(filler);
+    await server.start();
+
+    const client = connect(server.socketUrl, server.adminKey);
+    onTestFinished(async () => void (await client.dispose()));
+    const events = subscribe(
+      client,
+      'subscription($after: String) { nodeChanged(after: $after, fields: [HEALTH]) { node { hostname health { state } } } }',
+      { after },
+    );
+    await events.next(
+      ({ node }) => node.hostname === manager.host.hostname && node.health.state === 'HEALTHY',
+      'the subscriber hears that the manager is healthy',
+    );
+    await until(
+      () => !existsSync(join(filler, '../health-unrecorded')),
+      'the next start sends no such events',
+    );
   },
 );
