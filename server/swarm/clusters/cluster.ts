@@ -78,6 +78,18 @@ export type ObservedNode = NodeObservation & {
 };
 
 /**
+ * What other agents show about the server's own network, while silent agents hide the managers (health/server-link.ts).
+ * - LOST: no agent at all is connected, or the first ones have just returned.
+ * - UNCONFIRMED: the managers' agents have timed out, and the others may be about to.
+ * - WORKING: another agent has stayed connected.
+ */
+export type ServerLink = {
+  state: 'LOST' | 'UNCONFIRMED' | 'WORKING';
+  /** Since when an agent has been connected, until that is long enough for WORKING. */
+  connectedSince: Date | null;
+};
+
+/**
  * Why the latest read failed, or null if it succeeded. `since` is the time of the first consecutive failure.
  * `leaderlessSince` is when managers first reported having no leader; it is null if none did, or if no
  * manager was available at some point since.
@@ -88,6 +100,7 @@ export type ReadError = {
   since: Date;
   leaderlessSince: Date | null;
   quorumLost: boolean;
+  serverLink?: ServerLink | null;
 } | null;
 
 /** One of two running swarms with the same id. */

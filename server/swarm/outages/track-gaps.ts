@@ -4,9 +4,8 @@ import type { Operation } from '../../operations/operation.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { type Cluster, getClusterState, maxElectionMs } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
-import { findOfflineMajority, listManagers } from '../clusters/health/manager-states.ts';
+import { findOfflineMajority, isAnyLeaderless, listManagers } from '../clusters/health/manager-states.ts';
 import { computeQuorum, findQuorumLossTime } from '../clusters/health/quorum.ts';
-import { reportsNoLeader } from '../clusters/health/read-errors.ts';
 import { type GapCause, getEarliest, getElapsedMs, getLatest, type ObservationGap } from './period.ts';
 import type { PeriodStore } from './store.ts';
 import { type AbsenceTracker, getLastPresentAt } from './track-absences.ts';
@@ -92,9 +91,7 @@ export const createGapTracker = async ({
       return code === 'SWARM_LOCKED' ? 'NO_QUORUM' : 'NO_MANAGER';
     const running = states.filter(({ state }) => state !== 'ENGINE_DOWN');
     if (states.length > 0 && computeQuorum(states.length, running.length).tolerates < 0) return 'NO_QUORUM';
-    // Missing agents alone prove nothing, because it may be the server that is cut off.
-    const isLeaderless = states.some(({ state, host }) => state === 'UP' && host && reportsNoLeader(host));
-    if (isLeaderless && findOfflineMajority(states).length > 0) return 'NO_QUORUM';
+    if (isAnyLeaderless(states) && findOfflineMajority(states).length > 0) return 'NO_QUORUM';
     // The remaining evidence is weak, so it never replaces a cause that this process has already found.
     const current = ongoing.get(cluster.id)?.at(-1);
     const hasCause = current !== undefined && current.cause !== 'SERVER_DOWN';

@@ -8,6 +8,7 @@ import type { ReferenceSwarm } from '../../../lab/reference/swarm.ts';
 import { callDocker } from '../../support/docker.ts';
 import { until } from '../../support/until.ts';
 import { listBrokenPaths, setPathWidth } from './overlay.ts';
+import { serverLinkFault } from './server-link.ts';
 import type { Problem, WatchedSwarm } from './watch.ts';
 
 export type Target = { watched: WatchedSwarm; swarm: ReferenceSwarm; host: LabHost };
@@ -197,6 +198,7 @@ export const faults = {
     expectRepaired: ({ host }) => host.ready(),
     cleanUp: ({ host }) => host.start(),
   },
+  'server-link': serverLinkFault,
 } satisfies Record<string, Fault>;
 
 export type FaultKind = keyof typeof faults;

@@ -84,6 +84,13 @@ const openAddress = onEachHost((host, { swarm, text }) => {
   return swarm.firewall.open(host, { direction: 'out', port: Number(port), protocol: 'tcp', peer });
 });
 
+const openServerAddress: Action = async ({ swarm, text }) => {
+  const [, peer = '', port] =
+    /must reach ([\d.]+):(\d+)/.exec(text) ?? expect.fail(`the step names no address: ${text}`);
+  for (const host of swarm.hosts)
+    await swarm.firewall.open(host, { direction: 'out', port: Number(port), protocol: 'tcp', peer });
+};
+
 const openRegistryIfPullFails = onEachHost(async (host, { swarm, command }) => {
   const peer = swarm.lab.address;
   if (new RegExp(`${peer}:${registryPort}.*(timeout|deadline)`, 'i').test(await runOnHost(host, command)))
@@ -119,6 +126,7 @@ const restartIfPortsAreOpen: Action = async (context) => {
 const actions: readonly (readonly [RegExp, Action])[] = [
   [/^Open \d+\//, openPorts],
   [/^Test the ports .* If they are open, restart Docker on /, restartIfPortsAreOpen],
+  [/^Check the server’s own network /, openServerAddress],
   [/^Raise the MTU /, raiseMtu],
   [/^Start (manager|worker\d)\b/, onEachHost((host) => host.start())],
   [/ systemctl restart docker$/, restartEngine],

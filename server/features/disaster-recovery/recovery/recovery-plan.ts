@@ -14,6 +14,7 @@ import { findAddressChange } from '../../../swarm/clusters/health/host-faults.ts
 import {
   isBeyondRecovery,
   listManagers,
+  mayBeWorking,
   type ObservedManager,
 } from '../../../swarm/clusters/health/manager-states.ts';
 import { isAutolocked } from '../../../swarm/clusters/settings.ts';
@@ -128,7 +129,7 @@ const withMovedHost = (hosts: Hosts, manager: ObservedManager): ObservedManager 
 };
 
 /**
- * Returns null while the cluster has a manager that it can continue with.
+ * Returns null while the cluster has a manager that it can continue with, or its managers may be working.
  * @param withConfigs whether the caller may export the contents of configs.
  */
 export const planRecovery = async (
@@ -137,7 +138,7 @@ export const planRecovery = async (
   withConfigs: boolean,
 ): Promise<RecoveryPlan | null> => {
   const managers = listManagers(cluster, deps.hosts).map((manager) => withMovedHost(deps.hosts, manager));
-  const isLost = isBeyondRecovery(cluster, managers);
+  const isLost = isBeyondRecovery(cluster, managers) && !mayBeWorking(cluster, deps.hosts, managers);
   if (cluster.dissolvedAt || !(isLost || isCutOff(cluster, managers))) return null;
   const lost = await readLostState(deps, cluster.id);
   const lostNodeIds = managers.filter(({ state }) => state === 'AGENT_AWAY').map(({ node }) => node.id);

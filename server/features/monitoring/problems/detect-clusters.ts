@@ -10,6 +10,11 @@ import { getClusterAdvice } from '../../../swarm/clusters/health/advice.ts';
 import { isListedMissing } from '../../../swarm/clusters/health/diagnose-node.ts';
 import { findOfflineMajority, listManagers } from '../../../swarm/clusters/health/manager-states.ts';
 import { getReminders, type ReminderCode } from '../../../swarm/clusters/health/reminders.ts';
+import {
+  checkServerNetworkStep,
+  findServerLinkState,
+  hasLostAllAgents,
+} from '../../../swarm/clusters/health/server-link.ts';
 import type { WatchedDeclaration } from '../../machines/fleet/declarations.ts';
 import { type DetectedProblem, getTopicProblemId, type ProblemKind, type Severity } from './problem.ts';
 
@@ -44,6 +49,12 @@ const detectStateProblems = (
   const getAdvice = (): Pick<DetectedProblem, 'cause' | 'next' | 'alternative'> => {
     const advice = getClusterAdvice(cluster, hosts);
     const next = viewStep('See what each manager needs', skep.showAdvice(name));
+    if (hasLostAllAgents(cluster, hosts))
+      return {
+        cause: advice?.cause ?? '',
+        next: checkServerNetworkStep(cluster, hosts),
+        alternative: { ...next, text: 'If the network works, see what each manager needs' },
+      };
     // The only way to give a manager up is offered at once, unless the cluster has no quorum to remove it.
     const [last, other] = advice?.alternatives.length ? advice.alternatives : (advice?.steps ?? []);
     const isRemoval = !other && last?.calls?.[0]?.mutation === 'decommissionNodes';
@@ -54,8 +65,10 @@ const detectStateProblems = (
   // reports it sooner if it survived; otherwise the agents do.
   const { managers, reachable, tolerates } = getClusterQuorum(cluster);
   const managerStates = listManagers(cluster, hosts);
-  const offlineCount = readError?.leaderlessSince ? findOfflineMajority(managerStates).length : 0;
-  const isLost = offlineCount > 0 || (managers >= 3 && tolerates < 0);
+  const hasAgent = managerStates.some(({ state }) => state !== 'AGENT_AWAY');
+  const offlineCount =
+    hasAgent && readError?.leaderlessSince ? findOfflineMajority(managerStates, true).length : 0;
+  const isLost = offlineCount > 0 || (managers >= 3 && tolerates < 0 && !hasLostAllAgents(cluster, hosts));
   if (broken && !(isLost && broken.graceMs > 0))
     return [
       {
@@ -66,10 +79,12 @@ const detectStateProblems = (
         kind: broken.kind,
         what: `${name} ${broken.description}`,
         since: split ? new Date(split.since) : (readError?.leaderlessSince ?? readError?.since ?? null),
-        // If all machines are off, an election cannot help, so the grace period is shorter.
-        graceMs: managerStates.some(({ state }) => state !== 'AGENT_AWAY')
-          ? broken.graceMs
-          : Math.min(broken.graceMs, 10_000, connectionGraceMs),
+        // If all machines are off, an election cannot help, so the grace period is shorter. The cause is
+        // open while the other agents may still time out.
+        graceMs:
+          hasAgent || findServerLinkState(cluster, hosts) === 'UNCONFIRMED'
+            ? broken.graceMs
+            : Math.min(broken.graceMs, 10_000, connectionGraceMs),
       },
     ];
   // One or two managers never tolerate a failure, which is reported as a note instead.

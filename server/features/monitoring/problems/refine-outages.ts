@@ -9,7 +9,7 @@ import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { findEngineFault } from '../../../swarm/clusters/health/host-faults.ts';
 import { listManagers } from '../../../swarm/clusters/health/manager-states.ts';
 import { getSwarmErrorRemedy } from '../../../swarm/clusters/health/swarm-errors.ts';
-import type { DetectedProblem } from './problem.ts';
+import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & { keyRotatedAt: Date | null };
 
@@ -57,6 +57,22 @@ const offerForgetting = ({ clusters, hosts }: Deps, finding: DetectedProblem): D
   };
 };
 
+/** Agents that lose the server together are missed within this time of each other. */
+const sharedSilenceMs = 30_000;
+
+/** Lists an agent under the problem of a cluster with whose agents it vanished, also if its host is in no cluster. */
+const linkToLostServer = ({ clusters }: Deps, finding: DetectedProblem): DetectedProblem => {
+  const cluster = clusters
+    .list()
+    .find(
+      ({ id, readError }) =>
+        (finding.clusterId ?? id) === id &&
+        readError?.serverLink?.state === 'LOST' &&
+        readError.since.getTime() - (finding.since?.getTime() ?? 0) < sharedSilenceMs,
+    );
+  return cluster ? { ...finding, causedBy: getTopicProblemId('cluster', cluster.id) } : finding;
+};
+
 const listAbsentHosts = ({ clusters, hosts }: Deps, { kind, subject }: DetectedProblem): Host[] => {
   if (kind === 'AGENT_SILENT') return [hosts.find(subject.id) ?? []].flat();
   const cluster = kind === 'CLUSTER_UNREACHABLE' && clusters.find(subject.id);
@@ -65,7 +81,8 @@ const listAbsentHosts = ({ clusters, hosts }: Deps, { kind, subject }: DetectedP
 
 export const refineOutage = (deps: Deps, outage: DetectedProblem): DetectedProblem => {
   if (outage.kind === 'SWARM_ERROR') return refineSwarmError(deps, outage);
-  const finding = outage.kind === 'AGENT_SILENT' ? offerForgetting(deps, outage) : outage;
+  const finding =
+    outage.kind === 'AGENT_SILENT' ? linkToLostServer(deps, offerForgetting(deps, outage)) : outage;
   const { keyRotatedAt } = deps;
   if (!keyRotatedAt) return finding;
   const absent = listAbsentHosts(deps, finding);

@@ -1,7 +1,7 @@
 // Finds the way out for a cluster whose managers need attention: what is wrong, and the steps that end it. The
 // cluster's advice, its problem and the refusals of changes all print these steps.
 
-import { joinNames } from '../../../../shared/format-names.ts';
+import { formatNames, joinNames } from '../../../../shared/format-names.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { type Remedy, remedyFromSteps } from '../../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
@@ -16,14 +16,27 @@ import {
   canRegainQuorum,
   findOfflineMajority,
   hasSwarmError,
+  isGossiping,
   isRecoverable,
   listManagers,
   listManagersOutsideRaft,
+  mayBeWorking,
   type ObservedManager,
 } from './manager-states.ts';
 import type { HealthCause } from './node-health.ts';
-import { getNodeRemedy, type NodeRemedy, remedyStoppedFormerManager } from './node-remedies.ts';
-import { computeQuorum, getQuorumAdvice, type Quorum } from './quorum.ts';
+import {
+  getNodeRemedy,
+  type NodeRemedy,
+  remedyStoppedFormerManager,
+  startAgentStep,
+} from './node-remedies.ts';
+import { computeQuorum, getQuorumAdvice, isReachable, type Quorum } from './quorum.ts';
+import {
+  checkServerNetworkStep,
+  findServerLinkState,
+  hasLostAllAgents,
+  listExpectedHosts,
+} from './server-link.ts';
 import { mapDisplacedManagers } from './shared-addresses.ts';
 import { getSwarmErrorRemedy } from './swarm-errors.ts';
 
@@ -61,7 +74,10 @@ const explainManager = (cluster: Cluster, hosts: Hosts, manager: ObservedManager
     diagnosed === null || diagnosed === 'NO_QUORUM' || diagnosed === 'CLUSTER_UNREACHABLE';
   const ownCause: HealthCause =
     fault === 'NO_AGENT' ? 'MISSING' : state === 'NOT_MANAGER' ? 'NOT_MANAGER' : 'ADDRESS_CHANGED';
-  return { ...manager, ...getNodeRemedy(cluster, node, hosts, isAboutCluster ? ownCause : diagnosed) };
+  const remedy = getNodeRemedy(cluster, node, hosts, isAboutCluster ? ownCause : diagnosed);
+  if (diagnosed !== 'AGENT_SILENT' || !isGossiping(cluster, hosts, manager)) return { ...manager, ...remedy };
+  const text = `Start the agent on ${manager.name}. Other nodes still hear from its engine`;
+  return { ...manager, reason: remedy.reason, next: { ...startAgentStep(manager.name), text } };
 };
 
 const formatReasons = (missing: readonly MissingManager[]): string =>
@@ -138,7 +154,8 @@ const adviseOnOutage = (
       manager.host !== null &&
       getSwarmErrorRemedy(manager.host, cluster).repair !== null);
   const repairable = missing.filter((manager) => manager.state !== 'GONE' || mayRecover(manager));
-  const needsLastResort = areAllLost(managers) || !canRegainQuorum(managers);
+  const needsLastResort =
+    (areAllLost(managers) || !canRegainQuorum(managers)) && !mayBeWorking(cluster, hosts, managers);
   return {
     cause: missing.length === 0 ? heading : `${heading}. Missing: ${formatReasons(missing)}`,
     steps: listRepairSteps(cluster, repairable),
@@ -165,11 +182,35 @@ const adviseOnLostQuorum = (cluster: Cluster, hosts: Hosts, managers: readonly O
 
 /**
  * Whether so many managers are known to be down that the rest is no majority. A manager without an agent may
- * be up.
+ * be up. While the leader responds and reaches a manager, it may be only the agent that cannot reach that engine.
  */
-const hasNoMajority = (managers: readonly ObservedManager[]): boolean =>
-  managers.filter(({ state }) => state === 'UP' || state === 'AGENT_AWAY').length <
-  computeQuorum(managers.length, 0).needed;
+const hasNoMajority = ({ readError }: Cluster, managers: readonly ObservedManager[]): boolean => {
+  const mayVote = ({ state, node }: ObservedManager): boolean =>
+    state === 'UP' || state === 'AGENT_AWAY' || (state === 'ENGINE_DOWN' && !readError && isReachable(node));
+  return managers.filter(mayVote).length < computeQuorum(managers.length, 0).needed;
+};
+
+/** Covers a cluster in which no manager is known to be up. If that may be the server's fault, its network comes first. */
+const adviseOnSilence = (cluster: Cluster, hosts: Hosts, managers: readonly ObservedManager[]): Advice => {
+  const advice = adviseOnOutage(cluster, hosts, managers, formatUpCount(managers));
+  const linkState = findServerLinkState(cluster, hosts);
+  const hasLostAll = hasLostAllAgents(cluster, hosts);
+  if (!hasLostAll && linkState !== 'UNCONFIRMED') return advice;
+  const names = listExpectedHosts(cluster, hosts)
+    .map(({ name }) => name)
+    .sort();
+  const addHostStep = viewStep(
+    'If the machines are lost, connect a new host. The advice then shows how to bring the services back',
+    skep.addHosts(),
+  );
+  return {
+    cause: hasLostAll
+      ? `all agents (${formatNames(names)}) have lost their connection to the server. The swarm itself may be working`
+      : advice.cause,
+    steps: [checkServerNetworkStep(cluster, hosts), ...advice.steps],
+    alternatives: linkState === 'LOST' ? [addHostStep] : advice.alternatives,
+  };
+};
 
 const adviseOnUnreachable = (
   cluster: Cluster,
@@ -182,7 +223,7 @@ const adviseOnUnreachable = (
       steps: [viewStep('Install an agent on a manager', skep.addHosts())],
       alternatives: [],
     };
-  if (listUp(managers).length === 0) return adviseOnOutage(cluster, hosts, managers, formatUpCount(managers));
+  if (listUp(managers).length === 0) return adviseOnSilence(cluster, hosts, managers);
   const heading = `the cluster cannot be read, although ${formatUpCount(managers)}`;
   const advice = adviseOnOutage(cluster, hosts, managers, heading);
   const waitStep = nextStep('Check the load of the managers, because their engines do not respond in time');
@@ -282,7 +323,7 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
     case 'SPLIT':
       return cluster.split && adviseOnSplit(cluster.split, cluster, hosts);
     case 'NO_LEADER':
-      return hasNoMajority(managers) || findOfflineMajority(managers).length > 0
+      return hasNoMajority(cluster, managers) || findOfflineMajority(managers, true).length > 0
         ? lostQuorum()
         : {
             cause: `the managers have no leader: ${formatUpCount(managers)}`,
@@ -298,8 +339,8 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
       if (former.length > 0) return adviseOnFormerManagers(cluster, former, hosts);
       // A leader continues for up to half a minute without a majority, but can change nothing.
       const quorum = getClusterQuorum(cluster);
-      if (hasNoMajority(managers) || (quorum.tolerates < 0 && findOfflineMajority(managers).length > 0))
-        return lostQuorum();
+      const isOutvoted = quorum.tolerates < 0 && findOfflineMajority(managers, true).length > 0;
+      if (hasNoMajority(cluster, managers) || isOutvoted) return lostQuorum();
       const missingAdvice = adviseOnMissingManagers(cluster, hosts, managers);
       return (
         mergeAdvice(missingAdvice, adviseOnPendingManagers(cluster, pending, hosts)) ?? adviseOnCount(quorum)

@@ -12,12 +12,11 @@ import {
   type ObservedNode,
 } from '../cluster.ts';
 import { findSuccessor } from '../successor.ts';
-import { findAddressChange, findHostFault, type HostFault } from './host-faults.ts';
+import { findAddressChange, findHostFault, type HostFault, reportsNoLeader } from './host-faults.ts';
 import { listManagers } from './manager-states.ts';
 import { getMainFault } from './node-faults.ts';
 import { type Diagnosis, type HealthCause, healthy } from './node-health.ts';
 import { computeQuorum } from './quorum.ts';
-import { reportsNoLeader } from './read-errors.ts';
 
 export type HostLookup = Pick<Hosts, 'find' | 'findByMember'>;
 

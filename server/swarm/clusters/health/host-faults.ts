@@ -35,6 +35,15 @@ export const findEngineFault = ({ report, lastSeenAt }: Host): EngineFault | nul
   return localState === 'ERROR' ? classifySwarmError(error ?? '', lastSeenAt) : null;
 };
 
+/**
+ * Matches `Swarm.Error` of GET /info, which responds immediately while a read of the cluster hangs for up to
+ * 20 seconds.
+ */
+const noLeaderPattern = /does not have a leader/;
+
+export const reportsNoLeader = ({ report }: Host): boolean =>
+  noLeaderPattern.test(report?.swarm?.error ?? '');
+
 /** Returns null if the host's agent reports that its engine runs this node. */
 export const findHostFault = (nodeId: string, host: Host | null): HostFault | null => {
   if (!host) return 'NO_AGENT';

@@ -4,11 +4,11 @@ import { Failure } from '../../../platform/failure.ts';
 import { nextReadError } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import { getClusterRemedy } from './advice.ts';
-import { findOfflineMajority, listManagers } from './manager-states.ts';
+import { findOfflineMajority, isAnyLeaderless, listManagers } from './manager-states.ts';
 
 /**
- * Resolves with the result of the read. Rejects early if the read hangs and too many managers have an agent
- * that is offline or reports its engine as down. That is enough to refuse a change and to list the problem.
+ * Resolves with the result of the read. Rejects early if the read hangs and too many managers are known to be
+ * offline. That is enough to refuse a change and to list the problem.
  * The read itself continues, because a recovery also needs the engines' own response.
  * @throws Failure NO_LEADER, or the read's error.
  */
@@ -24,15 +24,15 @@ export const createLeaderlessGuard =
   ({ clusters, hosts, clock }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock'>): LeaderlessGuard =>
   (clusterId, pendingRead) =>
     new Promise((resolve, reject) => {
-      /** Returns null if enough managers may be up. */
-      const findLeaderlessFailure = (): Failure | null => {
+      /**
+       * Returns null if enough managers may be up.
+       * @param hasReadFailed the read itself has found that there is no leader.
+       */
+      const findLeaderlessFailure = (hasReadFailed = false): Failure | null => {
         const cluster = clusters.find(clusterId);
         if (!cluster) return null;
         const managers = listManagers(cluster, hosts);
-        // Without any agent no engine was queried, so the delay is this server's own and implies nothing
-        // about a leader.
-        if (managers.every(({ state }) => state === 'AGENT_AWAY')) return null;
-        const offline = findOfflineMajority(managers);
+        const offline = findOfflineMajority(managers, hasReadFailed || isAnyLeaderless(managers));
         if (offline.length === 0) return null;
         return new Failure(
           'NO_LEADER',
@@ -53,7 +53,7 @@ export const createLeaderlessGuard =
       const explainError = (error: unknown): unknown => {
         const isNoLeader = error instanceof Failure && error.code === 'NO_LEADER';
         const isLocked = (clusters.find(clusterId)?.lockedManagers.length ?? 0) > 0;
-        return (isNoLeader && !isLocked && findLeaderlessFailure()) || error;
+        return (isNoLeader && !isLocked && findLeaderlessFailure(true)) || error;
       };
       pendingRead.then(resolve, (error) => reject(explainError(error))).finally(() => cancel());
     });

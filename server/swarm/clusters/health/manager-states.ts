@@ -1,11 +1,13 @@
 // Groups the listed managers by what their agents report, to determine which can take part in an election and which
 // can be recovered.
+import { stripPort } from '../../../hosts/addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
 import { isAutolocked } from '../settings.ts';
-import { findHostFault, type HostFault, isSwarmError } from './host-faults.ts';
+import { findHostFault, type HostFault, isSwarmError, reportsNoLeader } from './host-faults.ts';
 import { computeQuorum } from './quorum.ts';
+import { isServerLinkSuspect } from './server-link.ts';
 
 /**
  * - UP: the engine runs as a manager.
@@ -63,13 +65,22 @@ export const listManagers = (cluster: Cluster, hosts: MemberLookup): ObservedMan
     hosts,
   );
 
+/** Whether the engine of a manager with a connected agent reports that it has no leader. */
+export const isAnyLeaderless = (managers: readonly ObservedManager[]): boolean =>
+  managers.some(({ state, host }) => state === 'UP' && host !== null && reportsNoLeader(host));
+
 /**
- * Returns the managers that are offline or gone if the rest are too few to elect a leader, otherwise none. A manager without a
- * host may be up and does not count as offline.
+ * Returns the managers that are offline or gone if the rest are too few to elect a leader, otherwise none. A manager
+ * without a host may be up. So may one whose agent is silent, because it may be the server that is cut off.
+ * @param isLeaderless an engine has said that it has no leader. Only then do silent agents count as offline.
  */
-export const findOfflineMajority = (all: readonly ObservedManager[]): readonly ObservedManager[] => {
+export const findOfflineMajority = (
+  all: readonly ObservedManager[],
+  isLeaderless = isAnyLeaderless(all),
+): readonly ObservedManager[] => {
   const offline = all.filter(
-    ({ fault, state }) => fault === 'AGENT_SILENT' || state === 'ENGINE_DOWN' || state === 'GONE',
+    ({ fault, state }) =>
+      (isLeaderless && fault === 'AGENT_SILENT') || state === 'ENGINE_DOWN' || state === 'GONE',
   );
   return computeQuorum(all.length, all.length - offline.length).tolerates < 0 ? offline : [];
 };
@@ -105,9 +116,31 @@ export const isRecoverable = ({ state, fault }: ObservedManager): boolean =>
 export const canRegainQuorum = (managers: readonly ObservedManager[]): boolean =>
   computeQuorum(managers.length, managers.filter(isRecoverable).length).tolerates >= 0;
 
+/** Whether the engine of a manager without a connected agent runs, because another engine still gossips with it. */
+export const isGossiping = (
+  { nodes }: Cluster,
+  hosts: MemberLookup,
+  { node, state }: ObservedManager,
+): boolean =>
+  state === 'AGENT_AWAY' &&
+  [...nodes.keys()].some((id) => {
+    const peer = hosts.findByMember(id);
+    const addresses = findHostFault(id, peer) === null ? peer?.report?.overlay?.gossipPeers : null;
+    return addresses?.includes(stripPort(node.managerStatus?.address ?? '')) ?? false;
+  });
+
 /** Whether no manager is known to run, or to wait only for its unlock key. */
 export const areAllLost = (managers: readonly ObservedManager[]): boolean =>
   managers.length > 0 && managers.every(({ state }) => state !== 'UP' && state !== 'LOCKED');
+
+/** Whether the managers may be working, although none responds. No restore or rebuild is offered then. */
+export const mayBeWorking = (
+  cluster: Cluster,
+  hosts: Pick<Hosts, 'findByMember' | 'list'>,
+  managers: readonly ObservedManager[],
+): boolean =>
+  isServerLinkSuspect(cluster, hosts) ||
+  (areAllLost(managers) && managers.some((manager) => isGossiping(cluster, hosts, manager)));
 
 /**
  * Whether only a restore or a rebuild helps if the missing managers do not come back. With autolock, Docker cannot

@@ -1,11 +1,13 @@
 // Records why a cluster cannot be read, based on failed reads and on managers that report having no leader.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { HostReport } from '../../../../protocol/report.ts';
-import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type Cluster, hasLaterRead, nextReadError } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
+import { reportsNoLeader } from './host-faults.ts';
 import { getLockedOutRemedy } from './locked-managers.ts';
+import { nextServerLink } from './server-link.ts';
 
 /**
  * Records a failed read on the cluster. An event is emitted if the cluster's state changes. Never rejects.
@@ -18,16 +20,24 @@ export type RecordReadError = (
 ) => Promise<void>;
 
 export const createRecordReadError =
-  ({ clusters, clock, log }: Pick<ClusterDeps, 'clusters' | 'clock' | 'log'>): RecordReadError =>
+  ({
+    clusters,
+    hosts,
+    clock,
+    log,
+  }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock' | 'log'>): RecordReadError =>
   (clusterId, failure, began) =>
     clusters
       .change(clusterId, (cluster) => {
         if (hasLaterRead(cluster, began, clock.now())) return null;
         const before = cluster.readError;
-        const readError = nextReadError(before, failure, clock.now());
-        return before?.code === readError.code && before.quorumLost === readError.quorumLost
-          ? null
-          : { readError };
+        const serverLink = nextServerLink(cluster, hosts, clock.now());
+        const readError = { ...nextReadError(before, failure, clock.now()), serverLink };
+        const isSame =
+          before?.code === readError.code &&
+          before.quorumLost === readError.quorumLost &&
+          isDeepStrictEqual(before.serverLink ?? null, serverLink);
+        return isSame ? null : { readError };
       })
       .catch((error: unknown) =>
         log.warn({ err: error, cluster: clusterId }, 'a cluster’s trouble was not stored'),
@@ -46,15 +56,6 @@ export const explainLeaderless = (cluster: Cluster, error: unknown): unknown => 
     getLockedOutRemedy(cluster, names),
   );
 };
-
-/**
- * Matches `Swarm.Error` of GET /info, which responds immediately while a read of the cluster hangs for up to
- * 20 seconds.
- */
-const noLeaderPattern = /does not have a leader/;
-
-export const reportsNoLeader = ({ report }: Host): boolean =>
-  noLeaderPattern.test(report?.swarm?.error ?? '');
 
 /** Records a lost leader as soon as every connected manager reports it. */
 export const trackLeaderlessReports = ({

@@ -37,6 +37,9 @@ const slowResponseMs = 2_000;
 const slowCauses =
   'the first write after going from one manager to two can take a minute or more on Engine 20.10, and writes wait while a leader is elected';
 
+const cutOffNotice =
+  'no manager responds through an agent; check the network of the server, and the managers';
+
 export type ManagerChange<Name extends CommandName> = {
   /** Identifies the command within its operation. It must be the same when the operation runs again. */
   step: string;
@@ -72,9 +75,16 @@ const sendUntilAccepted = async <Name extends CommandName>(
       return (hosts[attempt % hosts.length] as Host).id;
     };
     let failure: Failure;
-    const cancelSlowNotice = run.clock.after(slowResponseMs, () =>
-      setDetail(`the engine has not answered yet; ${slowCauses}`),
-    );
+    let notice = '';
+    const updateSlowNotice = (): void => {
+      const cluster = clusters.find(clusterId);
+      const isCutOff = cluster !== null && managers.listConnected(cluster).length === 0;
+      const next = isCutOff ? cutOffNotice : `the engine has not answered yet; ${slowCauses}`;
+      if (next !== notice) setDetail(next);
+      notice = next;
+      if (!isCutOff) cancelSlowNotice = run.clock.after(slowResponseMs, updateSlowNotice);
+    };
+    let cancelSlowNotice = run.clock.after(slowResponseMs, updateSlowNotice);
     try {
       const result = await commands.execute({
         run,
@@ -87,7 +97,8 @@ const sendUntilAccepted = async <Name extends CommandName>(
       if (result.outcome === 'DONE' || result.outcome === 'UNKNOWN') {
         run.setUnknown(result.outcome === 'UNKNOWN');
         const tookMs = run.clock.monotonicMs() - startedMs;
-        if (tookMs > slowResponseMs)
+        if (notice === cutOffNotice) setDetail('the connection to the agent was interrupted');
+        else if (tookMs > slowResponseMs)
           setDetail(`the engine took ${Math.round(tookMs / 1_000)} seconds to answer; ${slowCauses}`);
         return result;
       }

@@ -6,11 +6,12 @@ import type { Reconnects } from '../../../hosts/agents/reconnects.ts';
 import { isLeaderlessCopy } from '../../../hosts/copies.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { Failure, remedy } from '../../../platform/failure.ts';
+import { Failure, remedy, remedyFromSteps } from '../../../platform/failure.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { type Cluster, isFormerManager } from '../cluster.ts';
 import { getLockedOutRemedy } from '../health/locked-managers.ts';
+import { checkServerNetworkStep, hasLostAllAgents, isServerLinkSuspect } from '../health/server-link.ts';
 
 export type Managers = ReturnType<typeof createManagers>;
 
@@ -110,6 +111,24 @@ export const createManagers = ({
             cluster,
             locked.map(({ name }) => name),
           ),
+        );
+      // The status of a host is stored a moment after its connection has broken.
+      const hasJustBroken = (host: Host): boolean =>
+        managesCluster(cluster, host) &&
+        host.status === 'CONNECTED' &&
+        agentConnections.get(host.id) === null;
+      if (
+        hosts.listManagers().some(hasJustBroken) ||
+        isServerLinkSuspect(cluster, hosts) ||
+        hasLostAllAgents(cluster, hosts)
+      )
+        throw new Failure(
+          'CLUSTER_UNREACHABLE',
+          `no manager of ${cluster.name} responds through an agent`,
+          remedyFromSteps([
+            checkServerNetworkStep(cluster, hosts),
+            nextStep('If the network works, see what the managers need', skep.showAdvice(cluster.name)),
+          ]),
         );
       throw new Failure(
         'CLUSTER_UNREACHABLE',

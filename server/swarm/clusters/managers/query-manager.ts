@@ -77,6 +77,9 @@ export const queryWithFailover = async <T>(
   if (reconnecting) await reconnecting;
   const hosts = findSuitableManagers(managers, requireCluster(clusters, clusterId), [command]);
   return getFirstResponse(hosts, query).catch((error: unknown) => {
+    // If the last manager's agent has gone during the query, the failure is the cluster's and not that agent's.
+    if (error instanceof Failure && error.code === 'HOST_OFFLINE')
+      managers.requireFirst(requireCluster(clusters, clusterId));
     throw explainLeaderless(requireCluster(clusters, clusterId), error);
   });
 };

@@ -92,8 +92,10 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
     // The last of their connections may end a moment later.
     const advice = await until(async () => {
       const { quorum } = await readCluster(system.graphql, cluster);
-      return quorum.advice.includes('no manager responds') ? (quorum.advice as string) : null;
-    }, 'no manager is up');
-    expect(advice).toMatch(/^no manager responds\. Missing: .+\. Start .+ If no manager comes back, restore/);
+      return quorum.advice.includes('have lost their connection') ? (quorum.advice as string) : null;
+    }, 'no agent is connected');
+    expect(advice).toMatch(
+      /working\. Check the server’s own network .+\. Start .+ If the machines are lost, /,
+    );
   });
 });
