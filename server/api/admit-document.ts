@@ -1,6 +1,7 @@
 // Checks the limits that apply before a GraphQL operation runs: its fields, its cost, and the caller's mutation rate.
 import {
   type DocumentNode,
+  GraphQLError,
   type GraphQLSchema,
   getOperationAST,
   Kind,
@@ -12,6 +13,8 @@ import { secondFactorRequired } from '../access/second-factors.ts';
 import type { Caller, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { estimateCost, maxCost } from './document-cost.ts';
+import { countListSizes } from './list-sizes.ts';
+import { listRootFields } from './root-fields.ts';
 import { isSecondFactorSetup } from './second-factor-fields.ts';
 import { checkStackFields } from './stack-fields.ts';
 
@@ -19,7 +22,8 @@ export type RateLimits = { mutationsPerMinute: number; revealsPerHour: number };
 
 /**
  * @returns undefined if there is nothing to await.
- * @throws Failure BAD_USER_INPUT, SECOND_FACTOR_REQUIRED or RATE_LIMITED, synchronously or through the promise
+ * @throws GraphQLError for the cost, or Failure FORBIDDEN, SECOND_FACTOR_REQUIRED or RATE_LIMITED, synchronously or
+ * through the promise
  */
 export type AdmitRequest = (request: GraphQLOperationRequest, caller: Caller) => Promise<void> | undefined;
 
@@ -28,6 +32,19 @@ export type GraphQLOperationRequest = {
   operationName: string | null | undefined;
   variables: Readonly<Record<string, unknown>> | null | undefined;
 };
+
+/** @param field names the operation in traces and denials. */
+type OperationSummary = { operation: OperationDefinitionNode; cost: number; field: string };
+
+const createCostError = (cost: number): GraphQLError =>
+  new GraphQLError(`the query could cost ${cost}, but the limit is ${maxCost}; lists inside lists multiply`, {
+    extensions: {
+      code: 'BAD_USER_INPUT',
+      reason: 'COST_LIMIT',
+      hint: 'request smaller pages (first) or fewer fields',
+      retryable: false,
+    },
+  });
 
 export const createAdmit = (
   schema: GraphQLSchema,
@@ -38,7 +55,12 @@ export const createAdmit = (
     principals,
     secondFactors,
     consoleUrl,
-  }: Pick<Deps, 'denials' | 'counts' | 'requests' | 'principals' | 'secondFactors' | 'consoleUrl'>,
+    clusters,
+    hosts,
+  }: Pick<
+    Deps,
+    'denials' | 'counts' | 'requests' | 'principals' | 'secondFactors' | 'consoleUrl' | 'clusters' | 'hosts'
+  >,
   { mutationsPerMinute, revealsPerHour }: RateLimits,
 ): AdmitRequest => {
   const takeMutation = createRateLimiter({
@@ -53,17 +75,19 @@ export const createAdmit = (
   });
 
   /** Keyed by the variables object, which the response cache retains. */
-  const costs = new WeakMap<object, { operation: OperationDefinitionNode; cost: number }>();
-  const getCachedCost = (
+  const summaries = new WeakMap<object, OperationSummary>();
+  const summarize = (
     document: DocumentNode,
     operation: OperationDefinitionNode,
     variables: Readonly<Record<string, unknown>>,
-  ): number => {
-    const cached = costs.get(variables);
-    if (cached?.operation === operation) return cached.cost;
+  ): OperationSummary => {
+    const cached = summaries.get(variables);
+    if (cached?.operation === operation) return cached;
     const cost = estimateCost(schema, document, operation, variables);
-    costs.set(variables, { operation, cost });
-    return cost;
+    const field = listRootFields(document.definitions, operation)[0]?.name.value ?? '__typename';
+    const summary = { operation, cost, field };
+    summaries.set(variables, summary);
+    return summary;
   };
 
   const applyRateLimits = async (action: string, requester: Caller['requester']): Promise<void> => {
@@ -87,16 +111,16 @@ export const createAdmit = (
       const fragments = document.definitions.filter(({ kind }) => kind === Kind.FRAGMENT_DEFINITION);
       checkStackFields(schema, { operation, fragments }, principals.getGrants(requester.actor));
     }
-    const cost = getCachedCost(document, operation, variables ?? {});
-    if (cost > maxCost)
-      throw new Failure(
-        'BAD_USER_INPUT',
-        `the query could cost ${cost}, but the limit is ${maxCost}; lists inside lists multiply`,
-        'request smaller pages (first) or fewer fields',
-      );
     const { operation: kind } = operation;
-    const [root] = operation.selectionSet.selections;
-    const field = root?.kind === Kind.FIELD ? root.name.value : kind;
+    const { cost, field } = summarize(document, operation, variables ?? {});
+    if (cost > maxCost) {
+      // Subscriptions and mutations produce their results later, when the swarm may have grown.
+      if (kind !== OperationTypeNode.QUERY) throw createCostError(cost);
+      // This estimate is never cached, for the same reason.
+      const listSizes = countListSizes({ clusters, hosts, principals }, requester.actor);
+      const currentCost = estimateCost(schema, document, operation, variables ?? {}, listSizes);
+      if (currentCost > maxCost) throw createCostError(currentCost);
+    }
     requests.setOperation(kind, field, requester.requestId);
     if (kind === OperationTypeNode.MUTATION)
       return applyRateLimits(field, requester).then(() => counts.request(kind));

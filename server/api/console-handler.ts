@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join, relative } from 'node:path';
 import { lookup } from 'mrmime';
+import { acceptsEncoding } from './negotiate.ts';
 
 /** @returns false if there is no such file, in which case nothing was sent. */
 export type ConsoleHandler = (request: IncomingMessage, response: ServerResponse, path: string) => boolean;
@@ -69,12 +70,6 @@ const readFiles = (folder: string): ReadonlyMap<string, StaticFile> => {
     ),
   );
 };
-
-const acceptsEncoding = (header: string | undefined, name: string): boolean =>
-  (header ?? '').split(',').some((entry) => {
-    const [encoding, quality] = entry.split(';').map((part) => part.trim().toLowerCase());
-    return encoding === name && !/^q=0(\.0*)?$/.test(quality ?? '');
-  });
 
 const sendFile = (
   { method, headers: requestHeaders }: IncomingMessage,

@@ -24,6 +24,9 @@ const defaultListLength = 10;
 /** No list allows a larger page. */
 const maxPageSize = 1_000;
 
+/** The most items that a list or a connection can return, by `Type.field`. */
+export type ListSizes = ReadonlyMap<string, number>;
+
 type Variables = Readonly<Record<string, unknown>>;
 type Field = GraphQLField<unknown, unknown>;
 
@@ -60,12 +63,16 @@ const getPageSize = (
   return sizes.length === 0 ? null : Math.min(maxPageSize, Math.max(1, ...sizes));
 };
 
-/** The document must be valid and within the document limits. */
+/**
+ * The document must be valid and within the document limits.
+ * @param listSizes without them, every page is assumed to be full.
+ */
 export const estimateCost = (
   schema: GraphQLSchema,
   document: DocumentNode,
   operation: OperationDefinitionNode,
   variables: Variables,
+  listSizes?: ListSizes,
 ): number => {
   /** @param pageSize the length of the lists in this selection set, if it selects from a page. */
   const estimateSelectionSet = (
@@ -105,12 +112,12 @@ export const estimateCost = (
     const type = field && getNamedType(field.type);
     if (!field || !node.selectionSet || !isCompositeType(type)) return fieldCost;
     const requestedSize = getPageSize(node, field, operation, variables);
+    const knownSize = listSizes?.get(`${parent.name}.${field.name}`);
+    const size = knownSize === undefined ? requestedSize : Math.min(knownSize, requestedSize ?? knownSize);
     const isList = isListType(getNullableType(field.type));
     // `nodes(first: 100)` is not itself a list. Its page size is the length of the `edges` inside it.
-    const multiplier = isList ? (requestedSize ?? pageSize ?? defaultListLength) : 1;
-    return (
-      fieldCost + multiplier * estimateSelectionSet(node.selectionSet, type, isList ? null : requestedSize)
-    );
+    const multiplier = isList ? (size ?? pageSize ?? defaultListLength) : 1;
+    return fieldCost + multiplier * estimateSelectionSet(node.selectionSet, type, isList ? null : size);
   };
 
   const root = schema.getRootType(operation.operation);

@@ -3,17 +3,15 @@ import {
   type DocumentNode,
   GraphQLError,
   type GraphQLSchema,
-  Kind,
   Lexer,
   parse,
   Source,
-  specifiedRules,
   TokenKind,
-  type ValidationRule,
   validate,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { checkDocumentLimits, documentLimits } from './document-limits.ts';
+import { findUnsupportedFeatures } from './unsupported-features.ts';
 
 /** The document may only be executed if `errors` is empty. */
 type ValidatedDocument = { document: DocumentNode; errors: readonly GraphQLError[] };
@@ -23,19 +21,6 @@ export type ReadDocument = (text: string) => ValidatedDocument;
 
 const createInputError = (message: string): GraphQLError =>
   new GraphQLError(message, { extensions: { code: 'BAD_USER_INPUT' } });
-
-/**
- * A request can contain only one mutation, because its audit record, locks and idempotency key apply to a
- * single change.
- */
-const singleMutationRule: ValidationRule = (context) => ({
-  OperationDefinition(node) {
-    const [first, ...others] = node.selectionSet.selections;
-    if (node.operation !== 'mutation' || (first?.kind === Kind.FIELD && others.length === 0)) return;
-    const message = 'a request can contain only one mutation, not in a fragment';
-    context.reportError(new GraphQLError(message, { nodes: node, extensions: { code: 'BAD_USER_INPUT' } }));
-  },
-});
 
 /**
  * Counts tokens and brackets before parsing. The parser recurses for each bracket, so a few thousand would
@@ -75,13 +60,10 @@ export const createReadDocument = (schema: GraphQLSchema): ReadDocument => {
   const parseAndValidate: ReadDocument = (text) => {
     checkTokenLimits(text);
     const document = parse(text);
-    const limitErrors = checkDocumentLimits(document);
-    const errors =
-      limitErrors.length > 0
-        ? limitErrors
-        : validate(schema, document, [...specifiedRules, singleMutationRule], {
-            maxErrors: documentLimits.errors,
-          });
+    let errors: readonly GraphQLError[] = checkDocumentLimits(document);
+    if (errors.length === 0) errors = findUnsupportedFeatures(document);
+    if (errors.length === 0)
+      errors = validate(schema, document, undefined, { maxErrors: documentLimits.errors });
     // graphql appends an extra error to report that it reached the limit.
     return { document, errors: errors.slice(0, documentLimits.errors) };
   };

@@ -9,7 +9,7 @@ import {
   type GraphQLError,
   subscribe,
 } from 'graphql';
-import { createYoga, type Plugin } from 'graphql-yoga';
+import { createYoga, type Plugin, processRegularResult } from 'graphql-yoga';
 import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Caller, Context } from '../graphql/context.ts';
 import type { AdmitRequest } from './admit-document.ts';
@@ -17,7 +17,10 @@ import { createResponseCache } from './compiled/response-cache.ts';
 import type { ReadDocument } from './document.ts';
 import { useErrorStatus } from './error-status.ts';
 import { createMaskError } from './errors.ts';
+import { checkGetCredentials, createReadGetRequest } from './get-request.ts';
+import { createIntrospectionCache } from './introspection-cache.ts';
 import { createRebuildWatcher } from './live/follow-rebuilds.ts';
+import { createNegotiateFormat, eventStreamType } from './negotiate.ts';
 import { createHttpError, type GraphqlRequest, readRequestBody } from './request-body.ts';
 import { getBodyLimits } from './request-limits.ts';
 import { schema } from './schema.ts';
@@ -38,6 +41,8 @@ const securityHeaders = {
   'referrer-policy': 'no-referrer',
 } as const;
 const denyAllPolicy = "default-src 'none'; frame-ancestors 'none'";
+
+const notAcceptableMessage = `accept application/json, application/graphql-response+json or ${eventStreamType}`;
 
 /** An error without a path is about the request, such as an invalid variable, and nothing was executed. */
 const withRequestErrorStatus = <Result extends ExecutionResult | AsyncIterable<unknown>>(
@@ -93,6 +98,21 @@ const useParsedRequest = (
   return plugin;
 };
 
+/**
+ * Explains to a subscriber why it gets no events. If it accepts neither JSON nor server-sent events, or its subscription
+ * has started and it accepts only JSON, Yoga would respond with an empty body.
+ */
+const useSubscriptionRefusal = (mask: (error: unknown) => GraphQLError): Plugin => ({
+  onResultProcess: ({ request, result, resultProcessor, setResult, setResultProcessor }) => {
+    if (resultProcessor) return;
+    if (Symbol.asyncIterator in result) void result[Symbol.asyncIterator]().return?.();
+    const message = `subscriptions are not sent as multipart or JSON; use a WebSocket with graphql-ws, or accept ${eventStreamType}`;
+    setResult({ errors: [mask(createHttpError(406, message))] });
+    const accept = request.headers.get('accept') ?? '';
+    setResultProcessor(processRegularResult, accept.startsWith('application/') ? accept : 'application/json');
+  },
+});
+
 /** Yoga's own promise never settles if the client disconnects while the response is being written. */
 const useExecutedCallback: Plugin<Context, ServerContext> = {
   onResponse: ({ serverContext }) => serverContext.onExecuted(),
@@ -139,6 +159,9 @@ export const createHttpEndpoint = ({
 }: TransportDeps): HttpEndpoint => {
   const mask = createMaskError(log, deps.counts.error);
   const respondFromCache = createResponseCache({ schema, deps, readDocument, admit });
+  const respondWithIntrospection = createIntrospectionCache({ schema, readDocument, admit });
+  const readGetRequest = createReadGetRequest(schema, readDocument);
+  const negotiateFormat = createNegotiateFormat();
   const yoga = createYoga<ServerContext, Context>({
     schema,
     graphqlEndpoint: '/graphql',
@@ -152,6 +175,7 @@ export const createHttpEndpoint = ({
       useParsedRequest(readDocument, admit, mask),
       useReconnection(deps),
       useErrorStatus,
+      useSubscriptionRefusal(mask),
     ],
     // `isDev` exposes unexpected errors to clients. By default it depends on NODE_ENV.
     maskedErrors: { isDev: false, maskError: mask },
@@ -166,19 +190,32 @@ export const createHttpEndpoint = ({
     logging: false,
   });
 
-  const authenticatePost = async (request: IncomingMessage): Promise<Caller> => {
-    const caller = await authenticate(readCredentials(request), deps.getSourceAddress(request));
-    if (request.method !== 'POST')
-      throw createHttpError(405, 'use POST for GraphQL requests', { allow: 'POST' });
-    return caller;
+  const authenticateRequest = async (request: IncomingMessage): Promise<Caller> => {
+    const { method } = request;
+    const credentials = readCredentials(request);
+    if (method === 'GET') checkGetCredentials(credentials, request);
+    const caller = await authenticate(credentials, deps.getSourceAddress(request));
+    if (method === 'POST' || method === 'GET') return caller;
+    // graphql-sse reserves its single connection with PUT.
+    const advice = method === 'PUT' ? ', and a separate request for each stream of server-sent events' : '';
+    throw createHttpError(405, `use POST for GraphQL requests${advice}`, { allow: 'GET, POST' });
   };
 
   const respond = async (
     request: IncomingMessage,
     response: ServerResponse,
-    graphql: ServerContext['graphql'],
+    received: ServerContext['graphql'],
   ): Promise<void> => {
-    if (!('error' in graphql) && (await respondFromCache(graphql, request, response))) return;
+    const format = negotiateFormat(request.headers.accept);
+    // Nothing may run whose result the client cannot receive.
+    const graphql = format ? received : { error: createHttpError(406, notAcceptableMessage) };
+    if (format?.isJson && !('error' in graphql)) {
+      if (await respondFromCache(graphql, format.mediaType, response)) return;
+      if (await respondWithIntrospection(graphql, format.mediaType, response)) return;
+    }
+    // Yoga ignores the weights in `Accept`. It uses server-sent events only where the other type cannot be used.
+    const mediaType = format?.mediaType ?? 'application/json';
+    request.headers.accept = format?.acceptsEventStream ? `${mediaType}, ${eventStreamType}` : mediaType;
     // Yoga builds a URL from the host and the path, and responds to an invalid one with a stack trace.
     // Nothing here depends on either.
     request.headers.host = 'localhost';
@@ -195,10 +232,20 @@ export const createHttpEndpoint = ({
     });
   };
 
+  /** A URL is too short to need the request budget. */
+  const readGet = (request: IncomingMessage, caller: Caller): ServerContext['graphql'] => {
+    try {
+      return { caller, ...readGetRequest(request) };
+    } catch (error) {
+      return { error };
+    }
+  };
+
   /** The body is read only after the caller is authenticated. */
   const handleRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const caller = await authenticatePost(request).catch((error: unknown) => ({ error }));
+    const caller = await authenticateRequest(request).catch((error: unknown) => ({ error }));
     if ('error' in caller) return respond(request, response, caller);
+    if (request.method === 'GET') return respond(request, response, readGet(request, caller));
     const { requester } = caller;
     const limits = getBodyLimits(deps.principals, requester);
     const reservation = budget.createReservation(requester.actor.id);

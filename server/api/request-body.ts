@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { GraphQLError } from 'graphql';
 import type { GraphQLParams } from 'graphql-yoga';
 import * as z from 'zod';
+import { isObject } from '../../shared/json.ts';
 import { stackLimits } from '../../stack-file/limits.ts';
 import type { Caller } from '../graphql/context.ts';
 import { readBodyBytes } from '../platform/read-body-bytes.ts';
@@ -52,6 +53,7 @@ export type RequestParams = GraphQLParams & { query: string };
 /** A request from an authenticated caller. */
 export type GraphqlRequest = {
   caller: Caller;
+  /** For a GET, the JSON of the same request as a POST. */
   body: Buffer;
   /** @throws GraphQLError with a status */
   params: () => RequestParams;
@@ -62,15 +64,36 @@ export type GraphqlRequest = {
   isAdmitted?: boolean;
 };
 
+/** @throws GraphQLError with a status, if the client sent a hash or an id in place of the query. */
+const refusePersistedQuery = ({ query, extensions, ...others }: Record<string, unknown>): void => {
+  if (query != null) return;
+  if (isObject(extensions) && extensions.persistedQuery != null) {
+    // After exactly this message, Apollo and urql send the request again with its query.
+    const error = createHttpError(400, 'PersistedQueryNotSupported');
+    error.extensions.hint = 'send the text of the document as query';
+    throw error;
+  }
+  if (['documentId', 'doc_id', 'id'].some((name) => others[name] != null))
+    throw createHttpError(
+      400,
+      'persisted documents are not supported; send the text of the document as query',
+    );
+};
+
 /**
- * Validates the JSON of a body or the payload of a subscribe message.
+ * Validates the JSON of a body, the parameters of a URL, or the payload of a subscribe message.
  * @throws GraphQLError with a status
  */
 export const validateParams = (json: unknown): RequestParams => {
-  if (Array.isArray(json)) throw createHttpError(400, 'the body is a list; batches are not supported');
+  if (Array.isArray(json))
+    throw createHttpError(
+      400,
+      'the body is a list; batches are not supported, so send a request for each operation',
+    );
   if (exceedsDepth(json, maxDepth)) throw createHttpError(400, `the body is nested deeper than ${maxDepth}`);
   const parsed = params.safeParse(json);
   if (!parsed.success) {
+    if (isObject(json)) refusePersistedQuery(json);
     const location = parsed.error.issues[0]?.path.join('.') || 'the body';
     throw createHttpError(400, `${location} does not follow GraphQL over HTTP`);
   }
@@ -93,6 +116,11 @@ const checkContentType = ({ headers }: IncomingMessage): void => {
   const charset = parameters
     .map((parameter) => parameter.trim())
     .find((parameter) => parameter.startsWith('charset='));
+  if (type?.trim() === 'multipart/form-data')
+    throw createHttpError(
+      415,
+      'uploads are not supported; send application/json, with the content of files as variables',
+    );
   if (type?.trim() !== 'application/json') throw createHttpError(415, 'the body must be application/json');
   if (charset !== undefined && !/^charset="?utf-?8"?$/.test(charset))
     throw createHttpError(415, 'the body must be in UTF-8');

@@ -1,8 +1,9 @@
 // Defines the maximum size of a request, which depends on the caller's permissions and on whether it contains
 // stack files.
-import { type DocumentNode, getOperationAST, Kind } from 'graphql';
+import { type DocumentNode, getOperationAST } from 'graphql';
 import type { Principals } from '../access/principals.ts';
 import type { Requester } from '../audit/actor.ts';
+import { listRootFields } from './root-fields.ts';
 
 /** This limit also applies to WebSocket messages. */
 export const maxBodyBytes = 262_144;
@@ -33,10 +34,13 @@ export const getBodyLimits = (
  * Only stack fields get the larger limit, because other fields store their input or pass it to an agent in
  * one message.
  */
-export const isStackRequest = (document: DocumentNode, operationName: string | null | undefined): boolean =>
-  getOperationAST(document, operationName)?.selectionSet.selections.every(
-    (field) => field.kind === Kind.FIELD && [...stackFields, '__typename'].includes(field.name.value),
-  ) ?? false;
+export const isStackRequest = (document: DocumentNode, operationName: string | null | undefined): boolean => {
+  const operation = getOperationAST(document, operationName);
+  if (!operation) return false;
+  return listRootFields(document.definitions, operation).every(({ name }) =>
+    stackFields.includes(name.value),
+  );
+};
 
 const [quote, backslash] = [0x22, 0x5c];
 /** A request with 1,000 attachments and 10,000 variables needs a tenth of this. */

@@ -46,9 +46,14 @@ import { nameClusters } from './name-clusters.ts';
 import { acceptNames } from './references.ts';
 import { scopeRootFields } from './root-scope.ts';
 import { addOverview } from './schema-overview.ts';
+import { omitDraftLocations } from './standard-directives.ts';
 
 export const schema: GraphQLSchema = escapeMessages(
   acceptNames(
-    scopeRootFields(nameClusters(addOverview(describeEnumGrowth(builder.toSchema({ sortSchema: false }))))),
+    scopeRootFields(
+      nameClusters(
+        addOverview(describeEnumGrowth(omitDraftLocations(builder.toSchema({ sortSchema: false })))),
+      ),
+    ),
   ),
 );

@@ -17,6 +17,7 @@ import type { Grants } from '../access/grants.ts';
 import { stackPermissions } from '../access/permissions.ts';
 import { describeStackLimit } from '../operations/needs-permission.ts';
 import { Failure } from '../platform/failure.ts';
+import { listRootFields } from './root-fields.ts';
 
 /**
  * All fields of these types are allowed, because none leads to data outside a stack. The root fields return
@@ -255,10 +256,13 @@ const getFieldPermission = (schema: GraphQLSchema, path: string): string => {
 };
 
 /** Returns the permission of a requested mutation that no grant for stacks can have. It explains more than a field's. */
-const findClusterPermission = (schema: GraphQLSchema, { operation }: Selection): string | undefined => {
+const findClusterPermission = (
+  schema: GraphQLSchema,
+  { operation, fragments }: Selection,
+): string | undefined => {
   const mutations = operation.operation === 'mutation' ? schema.getMutationType()?.getFields() : undefined;
-  return operation.selectionSet.selections
-    .map((node) => node.kind === Kind.FIELD && mutations?.[node.name.value]?.extensions.actionPermission)
+  return listRootFields(fragments, operation)
+    .map((node) => mutations?.[node.name.value]?.extensions.actionPermission)
     .filter((permission) => typeof permission === 'string')
     .find((permission) => !stackPermissions.some((allowed) => allowed === permission));
 };

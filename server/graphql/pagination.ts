@@ -15,12 +15,20 @@ export type Page<T> = {
   };
 };
 
-/** @throws Failure BAD_USER_INPUT if the size is not between 1 and `maxSize`. */
-export const validatePageSize = (name: 'first' | 'last', size: number, maxSize: number): number => {
-  if (size < 1 || size > maxSize)
+/**
+ * An empty page is allowed by default, so that a client can ask for only `totalCount` or `pageInfo`.
+ * @throws Failure BAD_USER_INPUT if the size is not between `minSize` and `maxSize`.
+ */
+export const validatePageSize = (
+  name: 'first' | 'last',
+  size: number,
+  maxSize: number,
+  minSize: number = 0,
+): number => {
+  if (size < minSize || size > maxSize)
     throw invalidInput(
       name,
-      `${name} is ${size}, but must be between 1 and ${maxSize}`,
+      `${name} is ${size}, but must be between ${minSize} and ${maxSize}`,
       'request more pages instead',
     );
   return size;
@@ -84,7 +92,7 @@ export type PageArgs = { first?: number | null | undefined; after?: string | nul
 
 /**
  * Returns a page of a sorted in-memory list, with the total count. A cursor encodes the sort key and the id.
- * @throws Failure BAD_USER_INPUT if `first` is not between 1 and 1,000.
+ * @throws Failure BAD_USER_INPUT if `first` is not between 0 and 1,000.
  */
 export const paginateSorted = <T extends { id: string }>(
   sorted: readonly T[],

@@ -47,7 +47,7 @@ describe('requests of the client', () => {
       code: 'BAD_USER_INPUT',
       errors: [{ message: expect.stringContaining('colour') }],
     });
-    expect(await rejection(client.request(documents.nodes, { first: 0 }))).toMatchObject({
+    expect(await rejection(client.request(documents.nodes, { first: -1 }))).toMatchObject({
       code: 'BAD_USER_INPUT',
     });
   });

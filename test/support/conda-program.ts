@@ -8,12 +8,19 @@ export const isInstalled = (program: string): boolean => spawnSync(program, ['--
 
 export const canInstallProgram = (name: string): boolean => isInstalled(name) || isInstalled('micromamba');
 
-/** @returns the program's name or path. Every user can read its folder. */
-export const installProgram = async (name: string): Promise<string> => {
-  if (isInstalled(name)) return name;
+/** @returns the path of `program` in the environment `name`. Every user can read its folder. */
+export const installPackages = async (
+  name: string,
+  packages: readonly string[],
+  program: string,
+): Promise<string> => {
   const prefix = `/var/tmp/skep-${name}`;
-  const program = join(prefix, 'bin', name);
+  const path = join(prefix, 'bin', program);
   const options = ['--yes', '--quiet', '--prefix', prefix, '--channel', 'conda-forge'];
-  if (!existsSync(program)) await promisify(execFile)('micromamba', ['create', ...options, name]);
-  return program;
+  if (!existsSync(path)) await promisify(execFile)('micromamba', ['create', ...options, ...packages]);
+  return path;
 };
+
+/** @returns the program's name or path. */
+export const installProgram = async (name: string): Promise<string> =>
+  isInstalled(name) ? name : installPackages(name, [name], name);

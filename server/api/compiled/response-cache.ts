@@ -1,5 +1,5 @@
 // Serves queries about in-memory state without Yoga, from a cached response or with a compiled query.
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import type { Deps } from '../../graphql/context.ts';
@@ -10,24 +10,16 @@ import type { GraphqlRequest } from '../request-body.ts';
 import { maxBodyBytes } from '../request-limits.ts';
 import { type CompiledQuery, createCompileQuery } from './compile-query.ts';
 
-/** @returns false if Yoga has to handle the request, in which case nothing has been sent. */
+/**
+ * @param mediaType one of the two for JSON.
+ * @returns false if Yoga has to handle the request, in which case nothing has been sent.
+ */
 export type RespondFromCache = (
   graphql: GraphqlRequest,
-  request: IncomingMessage,
+  mediaType: string,
   response: ServerResponse,
 ) => Promise<boolean>;
 
-/**
- * Maps values of `Accept` to the media type that Yoga would respond with. Yoga handles all other values.
- * https://graphql.github.io/graphql-over-http/draft/#sec-Accept
- */
-const mediaTypes: ReadonlyMap<string, string> = new Map([
-  ['*/*', 'application/json'],
-  ['application/json', 'application/json'],
-  ['application/graphql-response+json', 'application/graphql-response+json'],
-  ['application/graphql-response+json, application/json', 'application/graphql-response+json'],
-  ['application/json, application/graphql-response+json', 'application/json'],
-]);
 /** Longer documents are not cached by the parser, so they are parsed on every request. */
 const maxQueryLength = 8_192;
 const cacheLimits = { entries: 1_000, bytes: 33_554_432 } as const;
@@ -92,10 +84,9 @@ export const createResponseCache = ({
     return bytes;
   };
 
-  return async (graphql, { headers: { accept = '*/*' } }, response) => {
-    const mediaType = mediaTypes.get(accept);
+  return async (graphql, mediaType, response) => {
     // Errors are ignored here, because Yoga hits the same error and reports it.
-    const bytes = mediaType ? await getResponseBody(graphql).catch(() => null) : null;
+    const bytes = await getResponseBody(graphql).catch(() => null);
     if (!bytes) return false;
     const headers = { 'content-type': `${mediaType}; charset=utf-8`, 'content-length': bytes.length };
     response.writeHead(200, headers).end(bytes);

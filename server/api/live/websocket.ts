@@ -41,6 +41,10 @@ export type SocketEndpoint = {
  */
 export const clientSocketLimits = { unidentified: 40, operations: 50 } as const;
 
+/** The subprotocol of subscriptions-transport-ws. The library graphql-ws has another one. */
+const legacyProtocol = 'graphql-ws';
+const legacyProtocolReason = 'Use the subprotocol graphql-transport-ws, as the library graphql-ws does';
+
 const keepAliveMs = 12_000;
 
 /** graphql-ws reconnects and subscribes again after this close code, and so does every release of Skep's client. */
@@ -86,7 +90,8 @@ export const createSocketEndpoint = ({
 }: TransportDeps & { limits: SocketLimits & { operations: number } }): SocketEndpoint => {
   const sockets = new WebSocketServer({
     noServer: true,
-    handleProtocols,
+    // A client of the old protocol gets its connection, because only a close frame can tell it what to use.
+    handleProtocols: (offered) => handleProtocols(offered) || (offered.has(legacyProtocol) && legacyProtocol),
     // These limits fit the callers who may send the most. `serve` enforces the limit of each socket's own
     // caller.
     maxPayload: maxStackBodyBytes,
@@ -215,6 +220,7 @@ export const createSocketEndpoint = ({
     /** A close frame has room for 123 bytes, and the reason may contain an id chosen by the client. */
     const close = (code?: number, reason = ''): void =>
       socket.close(code, Buffer.from(reason).subarray(0, 120).toString());
+    if (socket.protocol === legacyProtocol) close(CloseCode.SubprotocolNotAcceptable, legacyProtocolReason);
     const onClosed = server.opened(
       {
         protocol: socket.protocol,

@@ -21,7 +21,7 @@ builder.queryFields((t) => ({
     type: AuditRecordConnection,
     ...withPermission(
       'audit:read',
-      'The audit log, newest first. `first` or `last`: 1 to 100, default 50. There is no total count.',
+      'The audit log, newest first. `first` or `last`: 0 to 100, default 50. There is no total count.',
     ),
     args: {
       filter: t.arg({ type: AuditFilter }),

@@ -12,7 +12,7 @@ import { RejectedAgentRef } from './rejected-agent.ts';
 builder.queryFields((t) => ({
   hosts: t.field({
     type: HostConnection,
-    ...withPermission('host:read', 'Hosts, sorted by name. `first`: 1 to 1,000.'),
+    ...withPermission('host:read', 'Hosts, sorted by name. `first`: 0 to 1,000.'),
     args: {
       filter: t.arg({ type: HostFilter }),
       ...pageArgs(t.arg),

@@ -17,7 +17,7 @@ builder.queryFields((t) => ({
     type: OperationConnection,
     ...withPermission(
       'operation:read',
-      'Operations, newest first. `first` or `last`: 1 to 100, default 50. There is no total count.',
+      'Operations, newest first. `first` or `last`: 0 to 100, default 50. There is no total count.',
     ),
     args: {
       filter: t.arg({ type: OperationFilter }),

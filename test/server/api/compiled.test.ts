@@ -168,6 +168,7 @@ const argsOf: Readonly<Record<string, readonly string[]>> = {
     '(first: $first)',
     '(first: 2, orderBy: { field: ROLE, direction: DESC })',
     '(first: 0)',
+    '(first: -1)',
   ],
   'Cluster.nodes': ['', '(first: 1)', '(filter: { role: MANAGER })'],
   'Query.cluster': ['(id: "one")', '(id: "none")'],

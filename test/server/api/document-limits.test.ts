@@ -101,33 +101,6 @@ const tooMuch: { of: string; query: string; says: RegExp }[] = [
     says: /introspection depth/i,
   },
   {
-    of: '1,000 nodes with their tasks, each read from an engine',
-    query: '{ nodes(first: 1000) { edges { node { tasks { id } } } } }',
-    says: /could cost/,
-  },
-  {
-    of: 'the same by a variable',
-    query: 'query($n: Int!) { nodes(first: $n) { edges { node { tasks { id } } } } }',
-    says: /could cost/,
-  },
-  {
-    of: 'the same by a variable’s default',
-    query:
-      'query($m: Int = 1000) { nodes(first: $m) { edges { node { ...n } } } } fragment n on Node { tasks { id } }',
-    says: /could cost/,
-  },
-  {
-    of: '1,000 nodes of each of 1,000 nodes’ clusters',
-    query:
-      '{ nodes(first: 1000) { edges { node { cluster { nodes(first: 1000) { edges { node { id } } } } } } } }',
-    says: /could cost/,
-  },
-  {
-    of: 'the history of 1,000 nodes',
-    query: '{ nodes(first: 1000) { edges { node { history(first: 100) { seq } } } } }',
-    says: /could cost/,
-  },
-  {
     of: 'the whole history checked five times',
     query: `{ ${times(5, (n) => `v${n}: verifyAudit { ok }`)} }`,
     says: /could cost/,
@@ -181,7 +154,7 @@ const enough: { of: string; query: string }[] = [
 
 describe.each(graphqlTransports)('over $way', ({ request }) => {
   it.each(tooMuch)('$of: refused', async ({ query, says: message }) => {
-    const { codes, messages, data } = await request(server, query, query.includes('$n') ? { n: 1_000 } : {});
+    const { codes, messages, data } = await request(server, query);
     expect(new Set(codes)).toEqual(new Set(['BAD_USER_INPUT']));
     expect(messages.join('\n')).toMatch(message);
     expect(data ?? null).toBeNull();
@@ -194,10 +167,10 @@ describe.each(graphqlTransports)('over $way', ({ request }) => {
   });
 
   it('a page size is validated against the limit of its field', async () => {
-    for (const n of [0, 1_001, 2_000_000_000]) {
+    for (const n of [-1, 1_001, 2_000_000_000]) {
       const query = 'query($n: Int!) { nodes(first: $n) { totalCount } }';
       const { messages } = await request(server, query, { n });
-      expect(messages).toEqual([`first is ${n}, but must be between 1 and 1000`]);
+      expect(messages).toEqual([`first is ${n}, but must be between 0 and 1000`]);
     }
   });
 

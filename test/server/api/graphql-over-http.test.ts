@@ -36,13 +36,8 @@ const failures = async (level: 'MUST' | 'SHOULD' | 'MAY'): Promise<{ ran: number
   };
 };
 
-it.each(['MUST', 'SHOULD'] as const)('every %s of GraphQL over HTTP holds', async (level) => {
+it.each(['MUST', 'SHOULD', 'MAY'] as const)('every %s of GraphQL over HTTP holds', async (level) => {
   const { ran, failed } = await failures(level);
   expect(failed).toEqual([]);
   expect(ran).toBeGreaterThan(10);
-});
-
-it('of the MAY requirements, only GET is unsupported', async () => {
-  const { failed } = await failures('MAY');
-  expect(failed.map((line) => line.slice(0, 4)).sort()).toEqual(['5A70', '6A70', 'D6D5']);
 });

@@ -34,7 +34,7 @@ const nested = (open: string, close: string, times: number): string =>
 
 type Refused = RawRequest & { of: string; status: number; code?: string };
 const refused: Refused[] = [
-  { of: 'a query by GET', method: 'GET', status: 405 },
+  { of: 'a GET without a query', method: 'GET', status: 405 },
   { of: 'PUT', method: 'PUT', body: typename, status: 405 },
   { of: 'DELETE', method: 'DELETE', status: 405 },
   {
@@ -116,7 +116,8 @@ describe('is refused, with a status and a code', () => {
     expect(response.codes).toEqual(['BAD_USER_INPUT']);
     expect(response.text).not.toContain(canary);
     expect(response.data).toBeUndefined();
-    if (status === 405) expect(response.headers.get('allow')).toBe('POST');
+    if (status === 405)
+      expect(response.headers.get('allow')).toBe(sent.method === 'GET' ? 'POST' : 'GET, POST');
   });
 
   it('the same without a key: UNAUTHENTICATED, whatever was sent', async () => {

@@ -35,7 +35,7 @@ it.each<[path: string, query: string, variables?: Record<string, unknown>]>([
   ['input document', 'mutation { applyFleet(input: { document: "a: 1" }) { state } }'],
   ['document', '{ planFleet(document: "a: 1") { inSync } }'],
   ['ref', '{ node { id } }'],
-  ['first', '{ nodes(first: 0) { totalCount } }'],
+  ['first', '{ nodes(first: -1) { totalCount } }'],
   ['before', '{ auditLog(before: "a") { edges { cursor } } }'],
   ['filter since', '{ auditLog(filter: { since: "today" }) { edges { cursor } } }'],
   ['filter outcome', '{ auditLog(filter: { outcome: "fine" }) { edges { cursor } } }'],
@@ -48,7 +48,7 @@ it.each<[path: string, query: string, variables?: Record<string, unknown>]>([
 it('is a property of the client’s error, and null if no argument is invalid', async () => {
   const client = createSkepClient({ url: system.server.url, key: system.server.adminKey });
   onTestFinished(() => client.close());
-  await expect(client.request('{ nodes(first: 0) { totalCount } }', {})).rejects.toMatchObject({
+  await expect(client.request('{ nodes(first: -1) { totalCount } }', {})).rejects.toMatchObject({
     inputPath: ['first'],
   });
   await expect(client.request('{ nosuch }', {})).rejects.toMatchObject({

@@ -141,7 +141,7 @@ describe('mutations and secrets', () => {
   let server: ServerProcess;
   const make = 'mutation { createEnrolment(input: {}) { operation { state } } }';
   const reveal =
-    'mutation { revealJoinToken(input: { cluster: "none", role: WORKER }) { operation { state } } }';
+    'mutation { __typename ... { revealJoinToken(input: { cluster: "none", role: WORKER }) { operation { state } } } }';
 
   beforeAll(async () => {
     server = await start({ SKEP_MUTATIONS_PER_MINUTE: '12', SKEP_REVEALS_PER_HOUR: '2' });

@@ -88,6 +88,13 @@ describe('the protocol’s close codes', () => {
       does: () => undefined,
       protocols: [],
     },
+    {
+      of: 'the subprotocol of subscriptions-transport-ws',
+      code: 4406,
+      reason: 'Use the subprotocol graphql-transport-ws, as the library graphql-ws does',
+      does: () => undefined,
+      protocols: ['graphql-ws'],
+    },
     { of: 'silence', code: 4408, reason: 'Connection initialisation timeout', does: () => undefined },
     {
       of: 'two greetings',

@@ -53,7 +53,7 @@ const documents: readonly (readonly [of: string, query: string])[] = [
   ],
   ['a field that there is not', '{ nosuch }'],
   ['a document that is none', '{ viewer { '],
-  ['a page of none', '{ nodes(first: 0) { totalCount } }'],
+  ['a page of less than none', '{ nodes(first: -1) { totalCount } }'],
   ['a page of 1,001 nodes', '{ nodes(first: 1001) { totalCount } }'],
   ['a page of 1,001 hosts', '{ hosts(first: 1001) { totalCount } }'],
   ['a page of 101 operations', '{ operations(first: 101) { pageInfo { hasNextPage } } }'],

@@ -49,7 +49,7 @@ builder.queryFields((t) => ({
     type: NetworkConnection,
     ...withPermission(
       'cluster:read',
-      'Networks, sorted by name, read live from a manager. `first`: 1 to 1,000. CLUSTER_UNREACHABLE: no manager can be reached.',
+      'Networks, sorted by name, read live from a manager. `first`: 0 to 1,000. CLUSTER_UNREACHABLE: no manager can be reached.',
     ),
     extensions: { cost: 500 },
     args: {

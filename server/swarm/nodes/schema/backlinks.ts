@@ -21,7 +21,7 @@ builder.objectField(ClusterRef, 'nodes', (t) =>
   t.field({
     type: NodeConnection,
     ...dependsOn('itself'),
-    description: 'The cluster’s nodes, sorted by hostname. `first`: 1 to 1,000.',
+    description: 'The cluster’s nodes, sorted by hostname. `first`: 0 to 1,000.',
     args: {
       filter: t.arg({ type: NodeFilterInput }),
       ...pageArgs(t.arg),

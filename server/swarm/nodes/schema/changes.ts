@@ -86,7 +86,7 @@ builder.objectField(NodeRef, 'changes', (t) =>
     nullable: true,
     ...withPermission(
       'operation:read',
-      'Changes of availability, role and labels, newest first. `first` or `last`: 1 to 100, default 50. For status changes, see `events`.',
+      'Changes of availability, role and labels, newest first. `first` or `last`: 0 to 100, default 50. For status changes, see `events`.',
     ),
     extensions: { cost: 200 },
     args: {

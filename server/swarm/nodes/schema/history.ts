@@ -225,7 +225,7 @@ builder.queryField('nodeHistory', (t) =>
     type: NodeHistoryEntryConnection,
     ...withPermission(
       'operation:read',
-      'The joins, leaves and removals of nodes and the changes of their roles, availability and labels, newest first, also of nodes and clusters that are gone. `first` or `last`: 1 to 100, default 50. There is no total count.',
+      'The joins, leaves and removals of nodes and the changes of their roles, availability and labels, newest first, also of nodes and clusters that are gone. `first` or `last`: 0 to 100, default 50. There is no total count.',
     ),
     args: { filter: t.arg({ type: NodeHistoryFilter }), ...keysetArgs(t.arg) },
     resolve: async (_, { filter: named, ...page }, context) => {

@@ -37,7 +37,7 @@ builder.queryFields((t) => ({
     ...dependsOn('clusters'),
     ...withPermission(
       'cluster:read',
-      'Nodes of all clusters that you can see. `first`: 1 to 1,000. Sorted by hostname by default, then by id.',
+      'Nodes of all clusters that you can see. `first`: 0 to 1,000. Sorted by hostname by default, then by id.',
     ),
     args: {
       filter: t.arg({ type: NodeFilterInput }),

@@ -58,7 +58,7 @@ builder.queryField('observationGaps', (t) =>
     type: GapConnection,
     ...withPermission(
       'cluster:read',
-      'When Skep could not see a cluster and why, newest first. Gaps are kept for 13 months. `first` or `last`: 1 to 100, default 50.',
+      'When Skep could not see a cluster and why, newest first. Gaps are kept for 13 months. `first` or `last`: 0 to 100, default 50.',
     ),
     extensions: { cost: 200 },
     args: { filter: t.arg({ type: GapFilter }), ...keysetArgs(t.arg) },

@@ -34,7 +34,7 @@ builder.queryField('outageEvents', (t) =>
     type: OutageEventConnection,
     ...withPermission(
       'cluster:read',
-      'When nodes went down and came back, newest first, as far as the newest 100,000 events of all kinds reach. `first` or `last`: 1 to 100, default 50.',
+      'When nodes went down and came back, newest first, as far as the newest 100,000 events of all kinds reach. `first` or `last`: 0 to 100, default 50.',
     ),
     deprecationReason:
       'Use `outages`. These events include planned departures, and lack the outages that Docker did not mark as Down.',

@@ -73,7 +73,7 @@ builder.queryField('outages', (t) =>
     type: OutageConnection,
     ...withPermission(
       'cluster:read',
-      'When nodes were down and why, newest first. Outages are kept for 13 months, and can be missing during `observationGaps`. `first` or `last`: 1 to 100, default 50.',
+      'When nodes were down and why, newest first. Outages are kept for 13 months, and can be missing during `observationGaps`. `first` or `last`: 0 to 100, default 50.',
     ),
     extensions: { cost: 200 },
     args: { filter: t.arg({ type: OutageFilter }), ...keysetArgs(t.arg) },

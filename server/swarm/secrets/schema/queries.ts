@@ -32,7 +32,7 @@ const listSecretsOrConfigs = async (
 const describeListField = (subject: string) =>
   withPermission(
     'cluster:read',
-    `${subject} without their values, sorted by name, read live from a manager. \`first\`: 1 to 1,000. CLUSTER_UNREACHABLE: no manager can be reached.`,
+    `${subject} without their values, sorted by name, read live from a manager. \`first\`: 0 to 1,000. CLUSTER_UNREACHABLE: no manager can be reached.`,
   );
 const listArgs = (arg: FieldArgBuilder) => ({
   cluster: arg.id({

@@ -78,7 +78,7 @@ builder.queryFields((t) => ({
     nullable: true,
     ...withPermission(
       'cluster:read',
-      `The services of a cluster, sorted by name. Null if the cluster does not exist or you may not see it. \`first\`: 1 to 1,000. ${cacheNote}`,
+      `The services of a cluster, sorted by name. Null if the cluster does not exist or you may not see it. \`first\`: 0 to 1,000. ${cacheNote}`,
     ),
     extensions: { cost: 500, ...dependsOn('now').extensions },
     args: {

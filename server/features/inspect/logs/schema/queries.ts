@@ -38,7 +38,8 @@ builder.queryField('logs', (t) =>
     },
     resolve: async (_, { last, before, ...args }, context): Promise<Page | null> => {
       if (!isClusterVisible(context, args.cluster)) return null;
-      const size = validatePageSize('last', last ?? 200, 1_000);
+      // An empty page would have no line to continue from.
+      const size = validatePageSize('last', last ?? 200, 1_000, 1);
       if (before != null && !isEngineTimestamp(before))
         throw invalidInput('before', 'this cursor does not belong to logs', 'use before from a page');
       const { query, access } = toLogQuery(context, args);

@@ -87,7 +87,7 @@ WebhookRef.implement({
     deliveries: t.field({
       ...deliveriesField(t.arg),
       description:
-        'Newest first. A key limited to clusters sees only deliveries about those. `first` or `last`: 1 to 100, default 50. There is no total count.',
+        'Newest first. A key limited to clusters sees only deliveries about those. `first` or `last`: 0 to 100, default 50. There is no total count.',
     }),
   }),
 });
