@@ -128,6 +128,13 @@ const OperationEvent = builder.objectRef<ChangeEvent & { of: Operation }>('Opera
   description: '`changes` lists changes of the operation’s state. Its steps and targets are in `operation`.',
   fields: (t) => ({
     operation: t.expose('of', { type: OperationRef, description: 'The operation at that time.' }),
+    currentOperation: t.field({
+      type: OperationRef,
+      nullable: true,
+      description:
+        'The operation as it is now, or null if it was deleted. Use it to update a cache that may be newer than the event.',
+      resolve: ({ of }, _, context) => findVisibleOperation(context, of.id),
+    }),
   }),
 });
 

@@ -103,7 +103,11 @@ afterAll(() => system?.stop());
 
 describe('events', () => {
   it.each([
-    ['serviceChanged', 'service { name tasks { id } } operation { actor { name } }', 'shop_web'],
+    [
+      'serviceChanged',
+      'service { name tasks { id } } currentService { name } operation { actor { name } }',
+      'shop_web',
+    ],
     ['secretChanged', 'name', 'shop_key'],
     ['configChanged', 'name', 'shop_conf'],
     ['networkChanged', 'name', 'shop_default'],
@@ -153,7 +157,11 @@ describe('a service that left its data behind', () => {
         alternativeStep: { command: 'skep service accept-move shop_db' },
       },
     ]);
-    const subscriber = replay(team, 'problemChanged', 'kind problem { what } changes { path old new }');
+    const subscriber = replay(
+      team,
+      'problemChanged',
+      'kind problem { what } currentProblem { what cause } changes { path old new }',
+    );
     await subscriber.next(({ problem }) => problem.what.startsWith('shop_db'), 'the problem');
     expect(JSON.stringify(subscriber.received)).not.toContain('zebra');
   });

@@ -7,7 +7,11 @@ import {
   ChangeEventRef,
 } from '../../../operations/schema/events.ts';
 import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
-import { matchesServiceFilter, ServiceFilterInput } from '../../services/schema/queries.ts';
+import {
+  findCurrentService,
+  matchesServiceFilter,
+  ServiceFilterInput,
+} from '../../services/schema/queries.ts';
 import { ServiceRef, type ServiceView } from '../../services/schema/swarm-service.ts';
 import type { ObjectSnapshot } from '../object.ts';
 
@@ -37,6 +41,14 @@ const ServiceEvent = builder.objectRef<ChangeEvent & { of: ObjectSnapshot }>('Se
       description:
         'The service at that time, with names but no values of environment variables. Its tasks are as of now.',
       resolve: ({ of }) => toServiceView(of),
+    }),
+    currentService: t.field({
+      type: ServiceRef,
+      nullable: true,
+      description:
+        'The service as it is now, or null if it was removed. Use it to update a cache that may be newer than the event. It is `stale` while the managers cannot be read.',
+      extensions: { cost: 500 },
+      resolve: ({ of }, _, context) => findCurrentService(context, of.clusterId, of.id),
     }),
   }),
 });

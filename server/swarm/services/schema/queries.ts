@@ -72,6 +72,41 @@ const canSeeService = (
 const findVisibleClusterId = ({ clusters, scopeOf, requester }: Context, id: string): string | null =>
   listClustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === id)?.id ?? null;
 
+const findVisibleService = async (
+  context: Context,
+  clusterId: string,
+  id: string,
+  allowStale: boolean,
+): Promise<ServiceView | null> => {
+  const { services, state } = context;
+  const readLive = async (): Promise<ServiceView | null> => {
+    const found = await services.one(clusterId, id);
+    return found && { ...found.service, clusterId };
+  };
+  // A service that is not in the cache may have been created a moment ago.
+  const find = (): ServiceView | Promise<ServiceView | null> | null => {
+    if (services.isCurrent(clusterId)) return state.service(clusterId, id) ?? readLive();
+    if (!allowStale) return readLive();
+    return readAllowingStale<ServiceView | null>(context, clusterId, readLive, (staleState) => {
+      const cached = staleState.service(clusterId, id);
+      // The error must not reveal to a key for stacks which other services exist.
+      return cached && canSeeService(context, cached) ? { ...cached, staleState } : readLive();
+    });
+  };
+  const found = await find();
+  return found && canSeeService(context, found) ? found : null;
+};
+
+/** Finds the service of an event. The engine is not asked about one that an up-to-date cache lacks: it was removed. */
+export const findCurrentService = async (
+  context: Context,
+  clusterId: string,
+  id: string,
+): Promise<ServiceView | null> =>
+  context.services.isCurrent(clusterId) && !context.state.service(clusterId, id)
+    ? null
+    : findVisibleService(context, clusterId, id, true);
+
 builder.queryFields((t) => ({
   services: t.field({
     type: ServiceConnection,
@@ -124,26 +159,10 @@ builder.queryFields((t) => ({
       cluster: t.arg.id({ required: true }),
       allowStale: t.arg.boolean({ description: allowStaleDescription }),
     },
-    resolve: async (_, { id, cluster, allowStale }, context) => {
+    resolve: (_, { id, cluster, allowStale }, context) => {
       const clusterId = findVisibleClusterId(context, String(cluster));
       if (clusterId === null) return null;
-      const { services, state } = context;
-      const readLive = async (): Promise<ServiceView | null> => {
-        const found = await services.one(clusterId, String(id));
-        return found && { ...found.service, clusterId };
-      };
-      // A service that is not in the cache may have been created a moment ago.
-      const find = (): ServiceView | Promise<ServiceView | null> | null => {
-        if (services.isCurrent(clusterId)) return state.service(clusterId, String(id)) ?? readLive();
-        if (!allowStale) return readLive();
-        return readAllowingStale<ServiceView | null>(context, clusterId, readLive, (staleState) => {
-          const cached = staleState.service(clusterId, String(id));
-          // The error must not reveal to a key for stacks which other services exist.
-          return cached && canSeeService(context, cached) ? { ...cached, staleState } : readLive();
-        });
-      };
-      const found = await find();
-      return found && canSeeService(context, found) ? found : null;
+      return findVisibleService(context, clusterId, String(id), allowStale === true);
     },
   }),
 }));

@@ -33,7 +33,7 @@ const EnvRef = builder.objectRef<{ name: string; value: string | null }>('Enviro
     name: t.exposeString('name'),
     value: t.exposeString('value', {
       nullable: true,
-      description: 'Null without the permission service:write, and always in events.',
+      description: 'Null without the permission service:write, and always in `ServiceEvent.service`.',
     }),
   }),
 });

@@ -9,7 +9,7 @@ builder.objectField(OperationRef, 'dataMoves', (t) =>
     type: [ServiceMoveRef],
     ...withPermission(
       'operation:read',
-      'The moves that `decommissionNodes` plans with `moveData`, in order, also in a dry run. After NOT_MOVABLE, the moves that would be possible. Empty for other operations, and in events.',
+      'The moves that `decommissionNodes` plans with `moveData`, in order, also in a dry run. After NOT_MOVABLE, the moves that would be possible. Empty for other operations, and in `OperationEvent.operation`.',
     ),
     resolve: ({ action, plan }) =>
       action === 'decommissionNodes' ? ((plan as RetirementPlan | null | undefined)?.dataMoves ?? []) : [],

@@ -80,7 +80,7 @@ builder.objectField(OperationRef, 'maintenance', (t) =>
     nullable: true,
     ...withPermission(
       'operation:read',
-      'Progress of `rollMaintenance`. Null for other operations and in events; to get it, query the operation by id.',
+      'Progress of `rollMaintenance`. Null for other operations and in `OperationEvent.operation`; select `currentOperation` there.',
     ),
     resolve: (operation) => getMaintenancePlan(operation),
   }),
@@ -108,7 +108,7 @@ builder.objectField(OperationRef, 'startedNode', (t) =>
     nullable: true,
     ...withPermission(
       'maintenance:run',
-      'After `proceedMaintenance` with START has succeeded: the node, or null because the maintenance has succeeded. Null for other operations and in events.',
+      'After `proceedMaintenance` with START has succeeded: the node, or null because the maintenance has succeeded. Null for other operations and in `OperationEvent.operation`.',
     ),
     resolve: ({ action, state, plan, clusterId }, _, { clusters }) => {
       if (action !== 'proceedMaintenance' || state !== 'SUCCEEDED' || !plan || !clusterId) return null;

@@ -10,12 +10,24 @@ import {
 } from '../../../../operations/schema/events.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
-import { toStackEvent, toVisibleEvent } from './visible-problems.ts';
+import { toStackEvent, toVisibleEvent, toVisibleProblem } from './visible-problems.ts';
 
 const ProblemEvent = builder.objectRef<ChangeEvent & { of: Problem }>('ProblemEvent').implement({
   interfaces: [ChangeEventRef],
   description: 'ADDED: a problem began. UPDATED: its text or severity changed. REMOVED: it is over.',
-  fields: (t) => ({ problem: t.expose('of', { type: ProblemRef }) }),
+  fields: (t) => ({
+    problem: t.expose('of', { type: ProblemRef, description: 'The problem at that time.' }),
+    currentProblem: t.field({
+      type: ProblemRef,
+      nullable: true,
+      description:
+        'The problem as it is now, or null if `problems` no longer lists it. Use it to update a cache that may be newer than the event.',
+      resolve: ({ of }, _, context) => {
+        const problem = context.problems.list().find(({ id }) => id === of.id);
+        return problem ? toVisibleProblem(context, problem) : null;
+      },
+    }),
+  }),
 });
 
 addChangeSubscription('problemChanged', {

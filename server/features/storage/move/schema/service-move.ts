@@ -43,7 +43,7 @@ builder.objectField(OperationRef, 'move', (t) =>
     nullable: true,
     ...withPermission(
       'operation:read',
-      'The plan of `moveService`, also in a dry run. Null for other operations, in events, and if there is nothing to move.',
+      'The plan of `moveService`, also in a dry run. Null for other operations, in `OperationEvent.operation`, and if there is nothing to move.',
     ),
     resolve: ({ action, plan }) =>
       action === moveServiceMutation.name ? ((plan as MovePlan | null | undefined)?.move ?? null) : null,
