@@ -10,6 +10,7 @@ import { createResend, takeoverResends } from './resend.ts';
 import { createSubscribe, type SubscribeOptions } from './subscribe.ts';
 
 export { SkepError, SkepUnreachable } from './errors.ts';
+export type { FailureCode, WarningCode } from './generated/codes.ts';
 export type { SubscribeOptions, TypedDocument };
 
 export type RequestOptions = {

@@ -1,4 +1,5 @@
 // The client's two errors: the server returned an error, or it did not respond.
+import type { FailureCode } from './generated/codes.ts';
 
 /** A GraphQL error as it appears in a response. */
 export type ApiError = {
@@ -13,7 +14,7 @@ const toStringOrNull = (value: unknown): string | null => (typeof value === 'str
 export class SkepError extends Error {
   override name = 'SkepError';
   /** A stable code for programs to check. docs/reference/errors.md lists all codes; new ones may be added. */
-  readonly code: string;
+  readonly code: FailureCode;
   /** What to do about the error, or null if the server has no suggestion. */
   readonly hint: string | null;
   /** Whether the same request may succeed later without any change. */
@@ -35,7 +36,7 @@ export class SkepError extends Error {
     const [first = { message: 'the server returned neither data nor errors' }] = errors;
     super(first.message);
     const { code, hint, retryable, retryAfter, requestId, inputPath } = first.extensions ?? {};
-    this.code = toStringOrNull(code) ?? 'INTERNAL';
+    this.code = (toStringOrNull(code) ?? 'INTERNAL') as FailureCode;
     this.hint = toStringOrNull(hint);
     this.retryable = retryable === true;
     this.retryAfter = typeof retryAfter === 'number' ? retryAfter : null;

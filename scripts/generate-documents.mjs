@@ -7,6 +7,7 @@ import * as typedDocumentNode from '@graphql-codegen/typed-document-node';
 import * as typescriptOperations from '@graphql-codegen/typescript-operations';
 import { assertEnumType, buildASTSchema, parse } from 'graphql';
 import { printCacheTypes } from './cache-types.mjs';
+import { addCodeScalars, codeScalars, printCodeTypes } from './code-types.mjs';
 import {
   createDefaultDocuments,
   parseDefaultDocuments,
@@ -88,11 +89,21 @@ const readDocuments = (folder) =>
 const generateClientDocuments = async (schemas) => {
   const file = 'client/generated/documents.ts';
   const defaults = createDefaultDocuments(schemas.schemaAst);
-  const types = await generate(schemas, parseDefaultDocuments(defaults), file, ['typescriptOperations'], {
-    namingConvention: 'keep',
-  });
-  const text = `import { ready } from '../ready.ts';\n${types}\n${printDefaultDocuments(defaults)}`;
-  writeGenerated(file, 'schema.graphql', text);
+  const schema = addCodeScalars(schemas.schema);
+  const types = await generate(
+    { schema, schemaAst: buildASTSchema(schema) },
+    parseDefaultDocuments(defaults),
+    file,
+    ['typescriptOperations'],
+    {
+      namingConvention: 'keep',
+      scalars: { ...config.scalars, ...codeScalars },
+    },
+  );
+  const imports =
+    "import { ready } from '../ready.ts';\nimport type { FailureCode, WarningCode } from './codes.ts';";
+  writeGenerated(file, 'schema.graphql', `${imports}\n${types}\n${printDefaultDocuments(defaults)}`);
+  writeGenerated('client/generated/codes.ts', 'the server’s lists of codes', await printCodeTypes(root));
   writeGenerated('client/generated/cache-types.ts', 'schema.graphql', printCacheTypes(schemas.schemaAst));
 };
 

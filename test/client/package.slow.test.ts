@@ -124,6 +124,7 @@ describe('the package in a plain Node program', () => {
 
 const typed = `
 import { createSkepClient, SkepError, SkepUnreachable, type SkepClient, type TypedDocument } from '@skep/client';
+import type { FailureCode, WarningCode } from '@skep/client';
 import * as documents from '@skep/client/documents';
 import type { NodePartsFragment, PromoteNodesInput } from '@skep/client/documents';
 
@@ -148,6 +149,16 @@ declare const own: TypedDocument<{ eventCursor: string }, { [key: string]: never
 const { eventCursor }: { eventCursor: string } = await client.request(own);
 console.log(eventCursor);
 
+const codes: [FailureCode | undefined, WarningCode | undefined] = [promoteNodes.failure?.code, promoteNodes.warnings[0]?.code];
+declare const thrown: SkepError;
+console.log(codes[0] === 'NO_FAULT_TOLERANCE', codes[1] === 'ACCESS_NOT_REVOCABLE', thrown.code === 'RATE_LIMITED');
+
+// @ts-expect-error a misspelt code of a failure
+promoteNodes.failure?.code === 'NO_FAULT_TOLERENCE';
+// @ts-expect-error a misspelt code of a warning
+promoteNodes.warnings[0]?.code === 'ACCESS_NOT_REVOKABLE';
+// @ts-expect-error a misspelt code of an error
+thrown.code === 'RATE_LIMIT';
 // @ts-expect-error a variable of the wrong type
 await client.request(documents.promoteNodes, { input: { nodes: 1 } });
 // @ts-expect-error an input that is not there
