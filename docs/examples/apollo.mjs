@@ -1,64 +1,58 @@
-// Follows the nodes with Apollo Client: SKEP_URL=… SKEP_KEY=… node apollo.mjs
+// Keeps a list of nodes and one node's details up to date: SKEP_URL=… SKEP_KEY=… node apollo.mjs <node>
 // For a self-signed server, also set NODE_EXTRA_CA_CERTS to its certificate.
 import { ApolloClient, ApolloLink, gql, HttpLink, InMemoryCache } from '@apollo/client';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
 import { createApolloCacheConfig } from '@skep/client/config';
-import { createClient } from 'graphql-ws';
-import { concatMap, defer, repeat, retry, tap, timer } from 'rxjs';
-
-// Only Node 20 needs this line.
-globalThis.WebSocket ??= (await import('ws')).WebSocket;
+import { concatMap, defer, repeat, retry, takeWhile, tap, timer } from 'rxjs';
+import { socket } from './socket.mjs';
 
 const { SKEP_URL, SKEP_KEY } = process.env;
-const headers = { authorization: `Bearer ${SKEP_KEY}` };
+const [ref] = process.argv.slice(2);
 
-let pongTimer;
-const socket = createClient({
-  url: SKEP_URL.replace(/^http/, 'ws'),
-  connectionParams: headers,
-  // graphql-ws would retry with the first cursor, so the code below retries instead.
-  retryAttempts: 0,
-  // Pings detect a connection that broke without closing.
-  connectionAckWaitTimeout: 10_000,
-  keepAlive: 10_000,
-  on: {
-    ping: (received) => {
-      if (!received) pongTimer = setTimeout(() => socket.terminate(), 5_000);
-    },
-    pong: () => clearTimeout(pongTimer),
-    closed: () => clearTimeout(pongTimer),
-  },
-});
 const client = new ApolloClient({
   cache: new InMemoryCache(createApolloCacheConfig()),
   link: ApolloLink.split(
     ({ operationType }) => operationType === 'subscription',
     new GraphQLWsLink(socket),
-    new HttpLink({ uri: SKEP_URL, headers }),
+    new HttpLink({ uri: SKEP_URL, headers: { authorization: `Bearer ${SKEP_KEY}` } }),
   ),
 });
 
-const listNodes = gql`
-  query ListNodes {
-    nodes(first: 1000) { eventCursor edges { node { id hostname availability health { state } } } }
+const row = gql`
+  fragment Row on Node { id hostname role availability health { state } lastAvailabilityChange { at } }
+`;
+const details = gql`
+  fragment Details on Node {
+    id availability labels { key value } health { cause } lastAvailabilityChange { reason }
+    events(first: 3) { at node { id availability } }
   }
+`;
+const listNodes = gql`
+  query ListNodes { nodes(first: 100) { eventCursor edges { node { ...Row } } } } ${row}
+`;
+const showNode = gql`
+  query ShowNode($ref: NodeRef!) { node(ref: $ref) { ...Details } } ${details}
 `;
 const watchNodes = gql`
   subscription WatchNodes($after: String) {
-    nodeChanged(after: $after, fields: [HEALTH, AVAILABILITY]) {
-      cursor
-      changes { path old new }
-      currentNode { id hostname availability health { state } }
-    }
+    nodeChanged(after: $after) { cursor kind changes { path old new } currentNode { ...Row ...Details } }
   }
+  ${row} ${details}
 `;
+
+const list = client.watchQuery({ query: listNodes });
+const detail = client.watchQuery({ query: showNode, variables: { ref } });
+list.subscribe(
+  ({ data }) => data && console.log('list', JSON.stringify(data.nodes.edges.map(({ node }) => node))),
+);
+detail.subscribe(({ data }) => data && console.log('detail', JSON.stringify(data.node)));
 
 let cursor = null;
 
-const loadNodes = async () => {
-  const { data } = await client.query({ query: listNodes, fetchPolicy: 'network-only' });
-  for (const { node } of data.nodes.edges) console.log(node.hostname, node.health.state, node.availability);
-  cursor = data.nodes.eventCursor;
+const load = async () => {
+  const { data } = await list.refetch();
+  await detail.refetch();
+  cursor ??= data.nodes.eventCursor;
 };
 
 const handleResult = ({ data, error }) => {
@@ -77,11 +71,14 @@ const waitBeforeRetry = (error) => {
   return timer(retryAfter * 1_000);
 };
 
-defer(async () => cursor ?? loadNodes())
+defer(load)
   .pipe(
     concatMap(() => client.subscribe({ query: watchNodes, variables: { after: cursor } })),
     tap(handleResult),
-    repeat({ delay: 1_000 }),
+    // A cache does not add or remove rows. The subscription pauses during the refetch, whose response could
+    // otherwise overwrite a newer event.
+    takeWhile(({ data }) => data.nodeChanged.kind === 'UPDATED'),
+    repeat(),
     retry({ delay: waitBeforeRetry }),
   )
   .subscribe();

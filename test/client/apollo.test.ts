@@ -15,7 +15,7 @@ import {
 import { firstValueFrom, tap } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createApolloCacheConfig, scalars } from '../../client/config.ts';
-import { entityTypes } from '../../client/generated/cache-types.ts';
+import { entityTypes, pagedTypes } from '../../client/generated/cache-types.ts';
 import { startReceiver } from '../server/features/monitoring/webhooks/receiver.ts';
 import { at } from '../support/at.ts';
 import { signIn } from '../support/console-session.ts';
@@ -138,6 +138,14 @@ describe('Apollo Client, on SIMULATED engines', () => {
       );
     expect(untested).toEqual([]);
 
+    // Relay stores the items of connections under their plain ids.
+    const typesById = new Map<string, Set<string>>();
+    for (const key of Object.keys(client.cache.extract() as object)) {
+      const [type = '', id = ''] = key.split(/:(.*)/);
+      if (pagedTypes.includes(type)) typesById.set(id, (typesById.get(id) ?? new Set<string>()).add(type));
+    }
+    expect([...typesById].filter(([, types]) => types.size > 1)).toEqual([]);
+
     // The same responses show the faults of the default cache, so the comparison can fail.
     const defaultCache = new InMemoryCache();
     for (const { query, data } of responses) defaultCache.writeQuery({ query, data });
@@ -150,7 +158,7 @@ describe('Apollo Client, on SIMULATED engines', () => {
     onTestFinished(async () => void (await socket.dispose()));
     const client = createClient(new GraphQLWsLink(socket));
     const fragments =
-      'fragment Any on Event { kind } fragment Change on NodeEvent { ...Any past: node { id availability } }';
+      'fragment Any on Event { kind } fragment Change on NodeEvent { ...Any currentNode { id availability } past: node { id availability } }';
     const current = gql(`{ node(ref: "${worker}") { id availability } }`);
     const readAvailability = () => client.readQuery<any>({ query: current }).node.availability;
     await client.query({ query: current });

@@ -1,5 +1,6 @@
 // Runs docs/api/basics.md against a self-signed server, with the key that the page creates.
-import { type Client, type ClientOptions, createClient } from 'graphql-ws';
+import { readFileSync } from 'node:fs';
+import { type Client, createClient } from 'graphql-ws';
 import { expect, it, onTestFinished } from 'vitest';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { createResponseChecker } from '../../support/graphql-examples.ts';
@@ -19,12 +20,14 @@ it('docs/api/basics.md', async () => {
   await createResponseChecker('docs/api/basics.md').run(graphql, snippet('docs/api/basics.md', 'Label'));
 
   const program = readSnippets('docs/api/basics.md').find(({ language }) => language === 'js')?.text ?? '';
-  const body = localize(program)
-    .replace(/^import .*/, '')
-    .replace('export const socket =', 'return');
-  const socket: Client = new Function('createClient', 'process', body)(
-    (options: ClientOptions) => createClient({ ...options, webSocketImpl }),
-    { env: { SKEP_KEY: key } },
+  expect(program).toBe(readFileSync(new URL('../../../docs/examples/socket.mjs', import.meta.url), 'utf8'));
+  const body = program.replaceAll(/^import .*/gm, '').replace('export const socket =', 'return');
+  const socket: Client = new Function('createClient', 'WebSocket', 'process', body)(
+    createClient,
+    webSocketImpl,
+    {
+      env: { SKEP_URL: localize('https://skep.example.org:4000/graphql'), SKEP_KEY: key },
+    },
   );
   onTestFinished(async () => void (await socket.dispose()));
   const events = subscribe(

@@ -1,17 +1,18 @@
 // Runs the programs of docs/examples against a self-signed server, with the key, the variables and the commands
 // of docs/api/clients.md and docs/api/webhooks.md.
 import { execFile, spawn } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { transform } from 'esbuild';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { readLog, reservePort } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
 import { changeNode } from '../../support/docker.ts';
+import { installExamples } from '../../support/examples.ts';
 import { prepare, withReplacements } from '../../support/manual-shell.ts';
 import { type SecureManual, startSecureManual } from '../../support/secure-manual.ts';
 import { until } from '../../support/until.ts';
@@ -44,14 +45,7 @@ beforeAll(async () => {
     ${at(findCommands(at(readShellBlocks('docs/api/basics.md', '## Connect'), 0), 'skep key create'), 0)}`,
   );
   folder = (await prepare(manual.shell, 'pwd')).trim();
-  cpSync(join(root, 'docs/examples'), folder, { recursive: true });
-  mkdirSync(join(folder, 'node_modules/@skep'), { recursive: true });
-  cpSync(join(root, 'dist/client'), join(folder, 'node_modules/@skep/client'), { recursive: true });
-  for (const name of ['@apollo', '@urql', 'graphql-ws', 'rxjs', 'ws'])
-    symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
-  // Node 24 strips the types by itself, but the tests also run on Node 20.
-  const { code } = await transform(read('docs/examples/typed-client.mts'), { loader: 'ts' });
-  writeFileSync(join(folder, 'typed-client.mjs'), code);
+  await installExamples(folder);
 });
 afterAll(() => manual?.system.stop());
 
@@ -76,7 +70,11 @@ const startProgram = (command: string, setup = variables) => {
 
 it('runs every command that the page lists', () => {
   const listed = [...read('docs/api/clients.md').matchAll(/^\| \[.*?\) \| `(.+?)`/gm)];
-  expect(listed.map(([, command]) => command)).toEqual([...Object.keys(labelValues), 'node apollo.mjs']);
+  expect(listed.map(([, command]) => command)).toEqual([
+    ...Object.keys(labelValues),
+    'node apollo.mjs web-2',
+    'node relay/main.js web-2',
+  ]);
 });
 
 it.each(Object.entries(labelValues))(
@@ -119,21 +117,29 @@ it('typed-client.mts type-checks against the package', async () => {
   expect(stdout).toBe('');
 });
 
-it('apollo.mjs stops if its key is wrong', async () => {
-  const { child, output } = startProgram('SKEP_KEY=wrong node apollo.mjs');
+const cacheExamples = ['apollo.mjs', 'urql.mjs', 'relay/main.js'];
+
+it.each(cacheExamples)('%s stops if its key is wrong', async (file) => {
+  const { child, output } = startProgram(`SKEP_KEY=wrong node ${file} web-2`);
   await until(() => child.exitCode === 1 || expect.fail(output.stderr), 'the program stops', 60_000);
   expect(output.stderr).toContain('UNAUTHENTICATED');
 });
 
-it('apollo.mjs loads the list again if its cursor is from before a restore', async () => {
+it.each(cacheExamples)('%s loads the list again if its cursor is from before a restore', async (file) => {
   const oldCursor = Buffer.from('another:1').toString('base64url');
+  const copy = file.replace('.', '-old-cursor.');
   writeFileSync(
-    join(folder, 'old-cursor.mjs'),
-    read('docs/examples/apollo.mjs').replace('let cursor = null', `let cursor = '${oldCursor}'`),
+    join(folder, copy),
+    read(`docs/examples/${file}`).replace('let cursor = null', `let cursor = '${oldCursor}'`),
   );
-  const { waitFor } = startProgram('node old-cursor.mjs');
-  await waitFor('stderr', /Retrying/);
-  await waitFor('stdout', /HEALTHY ACTIVE/);
+  const { output, waitFor } = startProgram(`node ${copy} web-2`);
+  await waitFor('stderr', /Retrying: .*cursor/);
+  await waitFor('stdout', /^list .*HEALTHY/m);
+  // The change is repeated, because the example does not say when it has subscribed again.
+  await until(async () => {
+    await prepare(manual.shell, `skep node update --label-add resumed=${randomUUID()} web-2`);
+    return /labels\.resumed/.test(output.stdout);
+  }, 'the example receives events');
 });
 
 it('docs/api/webhooks.md: the receiver accepts a test and a change, also after a rotation', async () => {
@@ -166,8 +172,8 @@ it('apollo.mjs gets every event once across a restart of the server, until its k
   const setAvailability = (Availability: string) => changeNode(host, id, () => ({ Availability }));
   const waitUntilObserved = (availability: string) =>
     until(async () => (await readNode()).availability === availability, availability, 60_000);
-  const { child, output, waitFor } = startProgram('node apollo.mjs');
-  await waitFor('stdout', /web-1 HEALTHY ACTIVE/);
+  const { child, output, waitFor } = startProgram('node apollo.mjs web-1');
+  await waitFor('stdout', /^detail .*ACTIVE/m);
   await setAvailability('pause');
   await waitFor('stdout', /→ PAUSE/);
 
@@ -191,7 +197,7 @@ it('apollo.mjs gets every event once across a restart of the server, until its k
     'DRAIN → PAUSE',
     'PAUSE → ACTIVE',
   ]);
-  expect(output.stdout.match(/^web-1 HEALTHY/gm), 'the list is loaded once').toHaveLength(1);
+  expect(output.stderr, 'the socket resumes, so the list is loaded once').not.toContain('Retrying: ');
 
   await prepare(shell, 'skep key revoke my-app');
   await until(() => child.exitCode === 1, 'the program stops', 60_000);

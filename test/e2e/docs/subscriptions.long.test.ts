@@ -1,21 +1,19 @@
 // Every subscription of the manual continues after a restart of the server that takes a minute.
 import { spawn } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { transform } from 'esbuild';
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../../support/at.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
 import { changeNode } from '../../support/docker.ts';
+import { installExamples } from '../../support/examples.ts';
 import { runGraphiqlExample } from '../../support/graphiql.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
 import { waitForAgents } from '../../support/operations.ts';
 import { readSnippets } from '../../support/snippets.ts';
 import { until } from '../../support/until.ts';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
 const pages = [
   'README.md',
   'docs/start/tutorial.md',
@@ -30,6 +28,7 @@ const examples = [
   'node typed-client.mjs',
   'node urql.mjs',
   'node apollo.mjs',
+  'node relay/main.js',
 ];
 const outageMs = 60_000;
 
@@ -37,34 +36,26 @@ it('the examples, the socket, skep api and GraphiQL continue', { timeout: 400_00
   const { system, shell } = await startManualSwarm({
     engines: { kind: 'simulated', version: '28.5', speed: 1 },
   });
-  const { url, socketUrl, adminKey } = system.server;
+  const { url, adminKey } = system.server;
   shell.save(
     'fleet.yaml',
     'skepFleet: 1\ncluster: production\nnodes:\n  - host: web-1\n    role: manager\n  - host: web-3\n    role: worker\n    labels: { zone: a }\n',
   );
   await prepare(shell, 'skep fleet apply fleet.yaml --yes');
   const folder = (await prepare(shell, 'pwd')).trim();
-  cpSync(join(root, 'docs/examples'), folder, { recursive: true });
-  mkdirSync(join(folder, 'node_modules/@skep'), { recursive: true });
-  cpSync(join(root, 'dist/client'), join(folder, 'node_modules/@skep/client'), { recursive: true });
-  for (const name of ['@apollo', '@urql', 'graphql-ws', 'rxjs', 'ws'])
-    symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
-  const typed = await transform(readFileSync(join(folder, 'typed-client.mts'), 'utf8'), { loader: 'ts' });
-  writeFileSync(join(folder, 'typed-client.mjs'), typed.code);
-  const socket = readSnippets('docs/api/basics.md').find(({ language }) => language === 'js')?.text ?? '';
+  await installExamples(folder);
   writeFileSync(
-    join(folder, 'socket.mjs'),
-    `globalThis.WebSocket ??= (await import('ws')).WebSocket;
-    ${socket.replace(/wss:[^']+/, socketUrl)}
-    for await (const event of socket.iterate({ query: 'subscription { nodeChanged { changes { new } } }' }))
-      console.log(JSON.stringify(event));`,
+    join(folder, 'use-socket.mjs'),
+    `import { socket } from './socket.mjs';
+    const query = 'subscription { nodeChanged { changes { new } } }';
+    socket.subscribe({ query }, { next: (event) => console.log(JSON.stringify(event)), error: console.error });`,
   );
   const documents = pages.flatMap(readSnippets).filter(({ text }) => text.startsWith('subscription'));
   for (const [index, { text }] of documents.entries()) writeFileSync(join(folder, `${index}.graphql`), text);
 
   const commands = [
     ...examples.map((command) => `${command} web-2`),
-    'node socket.mjs',
+    'node use-socket.mjs',
     ...documents.map((_, index) => `skep api @${index}.graphql`),
   ];
   const path = `${join(folder, 'bin')}:${dirname(process.execPath)}:${process.env.PATH}`;

@@ -1,0 +1,28 @@
+// Sets up the programs of docs/examples in a folder, as a reader does.
+import { execFile } from 'node:child_process';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { transform } from 'esbuild';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+
+/** Compiles the documents that `relay.config.json` in the folder names. */
+export const runRelayCompiler = async (folder: string): Promise<void> => {
+  const compiler = join(root, 'node_modules/relay-compiler/cli.js');
+  await promisify(execFile)(process.execPath, [compiler], { cwd: folder });
+};
+
+/** Copies the examples and the built client package, and links the other packages that they need. */
+export const installExamples = async (folder: string): Promise<void> => {
+  cpSync(join(root, 'docs/examples'), folder, { recursive: true });
+  mkdirSync(join(folder, 'node_modules/@skep'), { recursive: true });
+  cpSync(join(root, 'dist/client'), join(folder, 'node_modules/@skep/client'), { recursive: true });
+  for (const name of ['@apollo', '@urql', 'graphql-ws', 'relay-runtime', 'rxjs', 'ws'])
+    symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
+  // Node 24 strips the types by itself, but the tests also run on Node 20.
+  const { code } = await transform(readFileSync(join(folder, 'typed-client.mts'), 'utf8'), { loader: 'ts' });
+  writeFileSync(join(folder, 'typed-client.mjs'), code);
+  await runRelayCompiler(folder);
+};
