@@ -97,6 +97,16 @@ export const commands = {
    */
   CompareConfig: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
   CompareSecret: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
+  /**
+   * Connects to a TCP port from the address that the kernel chooses for datagrams to `dataPathPort`, and keeps the
+   * connection open for five seconds without sending data. The host must have the address `source`.
+   */
+  ConnectToPeer: defineCommand('read', 'probes', {
+    source: stringSchema,
+    address: stringSchema,
+    port: intSchema,
+    dataPathPort: intSchema,
+  }),
   /** Reads how many UDP datagrams have passed the firewall of the host that has this address. */
   CountDatagrams: defineCommand('read', 'probes', { address: stringSchema }),
   /** The value is in base64. */
@@ -253,6 +263,12 @@ export const commands = {
    * error per attached node.
    */
   ReadOverlayState: defineCommand('read', 'probes', { networks: resourceListSchema }),
+  /** Reads where the connection from `peerPort` to `port` comes from, as the host that has `address` sees it. */
+  ReadPeerAddresses: defineCommand('read', 'probes', {
+    address: stringSchema,
+    port: intSchema,
+    peerPort: intSchema,
+  }),
   /** Lists what could be removed. It is fast, because it does not measure volumes. */
   ReadRemovable: defineCommand('read', 'disk', {}),
   ReadUnlockKey: defineCommand('read', 'secrets', {}),
@@ -315,7 +331,8 @@ export const commands = {
   RotateJoinToken: defineCommand('effect', 'secrets', { role: roleSchema }),
   /**
    * Sends `count` datagrams of `bytes` bytes, spread over `durationMs`. The agent sends only to addresses that its
-   * engine has listed as members of its swarm.
+   * engine has listed as members of its swarm. The host must have the address `source`. Agents up to 0.6.0 send from
+   * it, and later ones let the route choose, as Docker does.
    */
   SendDatagrams: defineCommand('read', 'probes', {
     source: stringSchema,

@@ -79,6 +79,7 @@ const inRealTime = [
   'agent/commands/probes.ts',
   'agent/commands/data-path.ts',
   'agent/observe/host-network.ts',
+  'agent/observe/source-address.ts',
   'agent/commands/journal.ts',
   'agent/engine/node-cache.ts',
   'agent/engine/service-cache.ts',

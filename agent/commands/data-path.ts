@@ -5,11 +5,12 @@ import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Burst, HostNetwork } from '../observe/host-network.ts';
 import { findIngressId, readGossipPeers } from '../observe/overlay.ts';
-import { getErrorCode } from './probe-wire.ts';
+import { findEndpointProblem, getErrorCode } from './probe-wire.ts';
 
 /** A check sends many bursts, which share one read of the members. */
 const membersTtlMs = 5_000;
 const maxKnownAddresses = 10_000;
+const maxInspectedNetworks = 100;
 
 export function countDatagrams(
   network: HostNetwork,
@@ -18,13 +19,48 @@ export function countDatagrams(
   return { count: network.countDatagrams(address), atMs: performance.now() };
 }
 
-/** The engine reveals a node's `--data-path-addr` only as the host of its endpoints. */
-export async function readDataPathAddresses(engine: Engine): Promise<ResultOf<'ReadDataPathAddresses'>> {
-  const ingressId = await findIngressId(engine);
-  const { Services } =
-    ingressId === undefined ? { Services: null } : await engine.overlayPeers(ingressId, true);
+export async function connectToPeer(
+  network: HostNetwork,
+  body: CommandBodyOf<'ConnectToPeer'>,
+): Promise<ResultOf<'ConnectToPeer'>> {
+  const isValid = [body.port, body.dataPathPort].every(
+    (port) => findEndpointProblem({ ...body, port }) === null,
+  );
+  return { connection: isValid ? await network.connectToPeer(body) : null };
+}
+
+export async function readPeerAddresses(
+  network: HostNetwork,
+  body: CommandBodyOf<'ReadPeerAddresses'>,
+): Promise<ResultOf<'ReadPeerAddresses'>> {
+  return { addresses: await network.listPeerAddresses(body.address, body) };
+}
+
+async function readEndpointHosts(engine: Engine, networkId: string): Promise<string[]> {
+  const { Services } = await engine.overlayPeers(networkId, true);
   const endpoints = Object.values(Services ?? {}).flatMap(({ Tasks }) => Tasks ?? []);
-  return { addresses: [...new Set(endpoints.flatMap(({ Info }) => Info?.['Host IP'] || []))] };
+  return endpoints.flatMap(({ Info }) => Info?.['Host IP'] || []);
+}
+
+/**
+ * The engine reveals a node's `--data-path-addr` only as the host of its endpoints. Each inspect adds errors to Docker's
+ * log, so this starts with the ingress network, and stops when it has found the address that it looks for.
+ */
+export async function readDataPathAddresses(
+  engine: Engine,
+  isWanted: (address: string) => boolean,
+): Promise<ResultOf<'ReadDataPathAddresses'>> {
+  const networks = (await engine.swarmNetworks())
+    .filter(({ Driver }) => Driver === 'overlay')
+    .sort((a, b) => Number(b.Ingress === true) - Number(a.Ingress === true));
+  const addresses = new Set<string>();
+  for (const { Id } of networks.slice(0, maxInspectedNetworks)) {
+    // A network may be removed meanwhile.
+    const found = await readEndpointHosts(engine, Id).catch((): string[] => []);
+    for (const address of found) addresses.add(address);
+    if (found.some(isWanted)) break;
+  }
+  return { addresses: [...addresses] };
 }
 
 const cacheBriefly = (read: () => Promise<void>): (() => Promise<void>) => {
@@ -58,7 +94,10 @@ function createMemberCheck(engine: Engine): (burst: Burst) => Promise<boolean> {
     const ingressId = await findIngressId(engine);
     if (ingressId !== undefined) remember(await readGossipPeers(engine, ingressId));
   });
-  const readEndpoints = cacheBriefly(async () => remember((await readDataPathAddresses(engine)).addresses));
+  const readEndpoints = cacheBriefly(async () => {
+    const ingressId = await findIngressId(engine);
+    if (ingressId !== undefined) remember(await readEndpointHosts(engine, ingressId));
+  });
 
   return async ({ address, isRoutine }) => {
     await readManagers();

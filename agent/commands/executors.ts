@@ -16,7 +16,13 @@ import { removeVolume, removeVolumeCopy } from '../volumes/remove-volume.ts';
 import { createNodeDiffer } from './changed-nodes.ts';
 import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cluster.ts';
 import type { ExecutionResult } from './completion.ts';
-import { countDatagrams, createDatagramSender, readDataPathAddresses } from './data-path.ts';
+import {
+  connectToPeer,
+  countDatagrams,
+  createDatagramSender,
+  readDataPathAddresses,
+  readPeerAddresses,
+} from './data-path.ts';
 import { createDiskReader, freeDisk, readRemovable } from './disk.ts';
 import { CommandFailure } from './failure.ts';
 import { readLocalResources } from './local-resources.ts';
@@ -121,6 +127,7 @@ export function createExecute({
     CheckRegistryLogin: (body) => checkRegistryLogin(engine, body),
     CompareConfig: (body) => compareSecretOrConfig(engine, 'configs', body),
     CompareSecret: (body) => compareSecretOrConfig(engine, 'secrets', body),
+    ConnectToPeer: (body) => connectToPeer(network, body),
     CountDatagrams: async (body) => countDatagrams(network, body),
     CreateConfig: (body) => createSecretOrConfig(engine, 'configs', body),
     CreateNetwork: (body) => createNetwork(engine, body, serviceRules),
@@ -142,7 +149,8 @@ export function createExecute({
       if (body.sendsReport) await sendReport();
       return readContainers(engine, body);
     },
-    ReadDataPathAddresses: () => readDataPathAddresses(engine),
+    ReadDataPathAddresses: () =>
+      readDataPathAddresses(engine, (address) => network.readMtu(address) !== undefined),
     ReadDisk: readDiskOnce,
     ReadImage: (body) => readImage(engine, body),
     ReadJoinToken: (body) => readJoinToken(engine, body),
@@ -150,6 +158,7 @@ export function createExecute({
     ReadLogSizes: createLogSizeReader(engine),
     ReadNetworks: (body) => readNetworks(engine, body),
     ReadOverlayState: (body) => readOverlayState(engine, body),
+    ReadPeerAddresses: (body) => readPeerAddresses(network, body),
     ReadRemovable: () => readRemovable(engine),
     ReadSecrets: (body) => readSecretsOrConfigs(engine, 'secrets', body),
     ReadServiceTasks: (body) => readServiceTasks(engine, body),

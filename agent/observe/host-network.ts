@@ -8,6 +8,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import { sendProbes } from '../commands/probe-send.ts';
 import { findInterface, readMtu } from './interface-mtu.ts';
+import {
+  type ConnectionPorts,
+  connectToPeer,
+  listPeerAddresses,
+  type PeerConnection,
+} from './source-address.ts';
 
 export type Burst = CommandBodyOf<'SendDatagrams'>;
 
@@ -20,6 +26,10 @@ export type HostNetwork = {
   /** Rejects with the system's error. */
   sendBurst(burst: Burst): Promise<void>;
   sendProbes: typeof sendProbes;
+  /** Returns null if the host lacks the source address or a route. */
+  connectToPeer(request: CommandBodyOf<'ConnectToPeer'>): Promise<PeerConnection | null>;
+  /** Lists the remote addresses of the TCP connections between two ports, on the host that has the address. */
+  listPeerAddresses(address: string, ports: ConnectionPorts): Promise<string[]>;
 };
 
 /** Datagrams that are still on their way must arrive before the receiver reads its counters. */
@@ -54,10 +64,11 @@ function countDatagrams(address: string): number | null {
   }
 }
 
-async function sendBurst({ source, address, port, count, bytes, durationMs }: Burst): Promise<void> {
+async function sendBurst({ address, port, count, bytes, durationMs }: Burst): Promise<void> {
   const socket = createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4' });
   try {
-    await once(socket.bind({ address: source, port: 0 }), 'listening');
+    // The route chooses the source address, as it does for Docker's VXLAN.
+    await once(socket.bind(0), 'listening');
     socket.on('error', () => undefined);
     const payload = Buffer.alloc(bytes);
     payload[0] = vxlanFlags;
@@ -88,8 +99,12 @@ export const systemNetwork: HostNetwork = {
   },
   countDatagrams,
   sendProbes,
+  connectToPeer: async (request) =>
+    findInterface(request.source) === undefined ? null : await connectToPeer(request).catch(() => null),
+  listPeerAddresses: async (address, ports) =>
+    findInterface(address) === undefined ? [] : await listPeerAddresses(ports),
   sendBurst: (burst) =>
-    // A host with ip_nonlocal_bind would send from an address that it does not have.
+    // Datagrams from another network namespace would say nothing about the host.
     findInterface(burst.source) === undefined
       ? Promise.reject(Object.assign(new Error('no such address'), { code: 'EADDRNOTAVAIL' }))
       : sendBurst(burst),

@@ -297,6 +297,9 @@ export type Engine = {
 /** Drops the datagrams between two addresses. A missing field matches everything. */
 export type DropRule = { from?: string; to?: string; port?: number; aboveBytes?: number };
 
+/** Without `to`, it applies to every peer. */
+export type SourceRoute = { from: string; to?: string; source: string };
+
 /** The network between the hosts (overlay.ts). */
 export type Overlay = {
   readonly rules: Set<DropRule>;
@@ -306,6 +309,10 @@ export type Overlay = {
   readonly withoutGossip: Set<string>;
   /** By address. The default is 1,500. */
   readonly mtus: Map<string, number>;
+  /** The source addresses that routes choose in place of a host's own. */
+  readonly routes: Set<SourceRoute>;
+  /** By the receiver's address and the sender's port, the source address of a recent probe of the gossip port. */
+  readonly connections: Map<string, string>;
   /** By address, the datagrams that have arrived. */
   readonly received: Map<string, number>;
   /** Each would make a real engine log errors. */

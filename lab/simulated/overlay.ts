@@ -13,12 +13,15 @@ import {
 
 const gossipPort = 7_946;
 const headerBytes = 28;
+const firstLocalPort = 32_768;
 
 const createOverlay = (): Overlay => ({
   rules: new Set(),
   emptyTables: new Set(),
   withoutGossip: new Set(),
   mtus: new Map(),
+  routes: new Set(),
+  connections: new Map(),
   received: new Map(),
   verboseInspectCount: 0,
 });
@@ -35,16 +38,32 @@ const isDropped = ({ rules }: Overlay, from: string, to: string, port: number, b
 const getHostNetwork = (world: World, overlay: Overlay, ownAddress: string): HostNetwork => {
   const isPlugged = (address: string): boolean =>
     [...world.engines].some((engine) => engine.address === address && engine.cable === 'in');
+  const reachesGossipPort = (address: string): boolean =>
+    isPlugged(ownAddress) && isPlugged(address) && !isDropped(overlay, ownAddress, address, gossipPort, 1);
   return {
+    connectToPeer: async ({ source, address }) => {
+      if (source !== ownAddress) return null;
+      const route = [...overlay.routes].find(
+        ({ from, to = address }) => from === ownAddress && to === address,
+      );
+      const routeSource = route?.source ?? ownAddress;
+      if (!reachesGossipPort(address)) return { routeSource, localPort: null };
+      const localPort =
+        firstLocalPort + [...world.engines].findIndex((engine) => engine.address === ownAddress);
+      overlay.connections.set(`${address} ${localPort}`, routeSource);
+      return { routeSource, localPort };
+    },
+    listPeerAddresses: async (address, { peerPort }) => {
+      const source = overlay.connections.get(`${address} ${peerPort}`);
+      return address === ownAddress && source !== undefined ? [source] : [];
+    },
     readMtu: (address) => (address === ownAddress ? (overlay.mtus.get(address) ?? 1_500) : undefined),
     countDatagrams: (address) => (address === ownAddress ? (overlay.received.get(address) ?? 0) : null),
     sendProbes: async ({ probes }) =>
       probes.map(({ address, port, greet }) => {
         // No agent can listen at a simulated address.
         if (greet || port !== gossipPort) return { outcome: 'FAILED', detail: 'EADDRNOTAVAIL' };
-        const isOpen =
-          isPlugged(ownAddress) && isPlugged(address) && !isDropped(overlay, ownAddress, address, port, 1);
-        return { outcome: isOpen ? 'CONNECTED' : 'SILENT', detail: null };
+        return { outcome: reachesGossipPort(address) ? 'CONNECTED' : 'SILENT', detail: null };
       }),
     sendBurst: async ({ address, port, count, bytes }) => {
       if (

@@ -1,6 +1,8 @@
 // Results of the commands that test ports between hosts.
 import * as z from 'zod/mini';
 
+const ipAddress = z.string().check(z.regex(/^[\da-f.:]{2,45}$/));
+
 const listeningPoint = z.object({
   address: z.string(),
   port: z.number(),
@@ -38,6 +40,13 @@ export const countDatagramsResult = z.object({
   /** The agent's monotonic clock at the time of the reading. */
   atMs: z.number(),
 });
+
+export const connectToPeerResult = z.object({
+  /** Null if the host lacks the source address or a route. `localPort` is null if the peer did not accept. */
+  connection: z.nullable(z.object({ routeSource: ipAddress, localPort: z.nullable(z.number()) })),
+});
+
+export const readPeerAddressesResult = z.object({ addresses: z.array(ipAddress) });
 
 export const readDataPathAddressesResult = z.object({ addresses: z.array(z.string()) });
 

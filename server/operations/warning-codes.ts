@@ -186,6 +186,7 @@ export const warningCodes = {
   SLOW_PROMOTION: 'The new manager was slow to join the raft group.',
   SLOW_STOP:
     'A pinned service may take longer to stop than the minute for which Swarm waits during an update.',
+  SOURCE_ADDRESS_MISMATCH: 'A host sends overlay traffic from another address than it advertises.',
   SOURCE_FORGOTTEN: 'The stored variables, files and options of a git source are deleted.',
   STACKS_AFFECTED: 'The change of the repository affects stacks that follow it.',
   STACK_FILE: 'A line of the stack file may not do what you expect.',

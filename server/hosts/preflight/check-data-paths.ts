@@ -6,7 +6,8 @@ import type { Run } from '../../operations/action.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import type { HostDeps } from '../deps.ts';
 import type { Host } from '../host.ts';
-import { createDataPathAddresses } from './data-path-addresses.ts';
+import { createSourceCheck, type SourceLink, type SourceResult } from './check-source-address.ts';
+import { createDataPathAddresses, type DataPathMember } from './data-path-addresses.ts';
 import { type DataPathFault, type DataPathFaults, toDirectionKey } from './data-path-faults.ts';
 import {
   type DataPathResult,
@@ -15,11 +16,9 @@ import {
   smallPacketBytes,
 } from './measure-data-path.ts';
 import { defaultOverlayMtu } from './overlay-mtu.ts';
+import type { MismatchedPath } from './source-address-findings.ts';
 
 export type DataPathChecker = ReturnType<typeof createDataPathChecker>;
-
-/** `mtu` is that of the interface with the address. `isGuessed` means that the swarm may use another address. */
-export type DataPathMember = { host: Host; address: string; isGuessed: boolean; mtu: number | null };
 
 /** One direction between two members. */
 export type DataPathLink = Pick<MeasureOptions, 'allowsShortcut' | 'knownMtu'> & {
@@ -40,11 +39,13 @@ export type DataPathLink = Pick<MeasureOptions, 'allowsShortcut' | 'knownMtu'> &
 /** `isGossipPortOpen` is set if 7946/tcp was tested in the same direction. */
 export type CheckedDataPath = DataPathLink & {
   result: DataPathResult;
+  source: SourceResult;
   isGossipPortOpen?: boolean | undefined;
 };
 
 const timeoutMs = 120_000;
 const maxConcurrentReceivers = 32;
+const maxConcurrentSourceChecks = 200;
 
 export const dataPathCommands = ['CountDatagrams', 'SendDatagrams'];
 
@@ -72,23 +73,53 @@ export const toFault = (checked: CheckedDataPath, foundAt: string): DataPathFaul
     foundAt,
     ...(isGuessed && { isGuessed }),
   };
+  if (result.state === 'WRONG_SOURCE')
+    return { ...base, ...result.mismatch, kind: 'WRONG_SOURCE', isGuessed: result.isGuessed };
   if (result.state === 'BLOCKED') return { ...base, kind: 'BLOCKED' };
   return result.state === 'MTU_LOW' && requiredMtu !== null
     ? { ...base, kind: 'MTU_LOW', mtu: result.mtu, requiredMtu }
     : null;
 };
 
+export const listMismatchedPaths = (
+  links: readonly (SourceLink & { result: DataPathResult })[],
+): MismatchedPath[] =>
+  links.flatMap(({ from, to, result }) =>
+    result.state === 'WRONG_SOURCE'
+      ? {
+          ...result.mismatch,
+          hostId: from.host.id,
+          from: from.host.name,
+          to: to.host.name,
+          isGuessed: result.isGuessed,
+        }
+      : [],
+  );
+
+const hasArrived = (result: DataPathResult): boolean =>
+  result.state === 'INCONCLUSIVE' ? result.isPortOpen : result.state === 'OPEN' || result.state === 'MTU_LOW';
+
 /** Whether the result proves that a fault of this kind has ended. A blocked port says nothing about the packet size. */
 export const disprovesFault = (
-  { result, isSmall, isGossipPortOpen }: CheckedDataPath,
+  { result, source, isSmall, isGossipPortOpen }: CheckedDataPath,
   kind: DataPathFault['kind'],
 ): boolean => {
   if (kind === 'GOSSIP_BLOCKED') return isGossipPortOpen === true;
   if (kind === 'MTU_LOW') return result.state === 'OPEN' && !isSmall;
-  return result.state === 'INCONCLUSIVE'
-    ? result.isPortOpen
-    : result.state === 'OPEN' || result.state === 'MTU_LOW';
+  return kind === 'WRONG_SOURCE' ? source.state === 'NO_MISMATCH' : hasArrived(result);
 };
+
+/** Only the receiver can show that NAT has ended. */
+const endsFault = (link: CheckedDataPath, fault: DataPathFault): boolean =>
+  fault.kind === 'WRONG_SOURCE' && fault.isTranslated
+    ? link.source.state === 'NO_MISMATCH' && link.source.isSeen
+    : disprovesFault(link, fault.kind);
+
+const toWrongSource = ({ mismatch, isGuessed }: SourceResult & { state: 'MISMATCH' }): DataPathResult => ({
+  state: 'WRONG_SOURCE',
+  mismatch,
+  isGuessed,
+});
 
 /** A user gets no verdict from a loss between addresses that the swarm may not use. */
 const doubtGuessedLoss = ({ from, to }: DataPathLink, result: DataPathResult): DataPathResult =>
@@ -109,12 +140,28 @@ export const createDataPathChecker = ({
   const limitChecks = createConcurrencyLimit(1);
   let userCheckCount = 0;
 
-  const measureLink = async (link: DataPathLink, options: MeasureOptions): Promise<DataPathResult> => {
+  const addresses = createDataPathAddresses({ commands, clock });
+  const checkSource = createSourceCheck(commands, addresses);
+  const limitSourceChecks = createConcurrencyLimit(maxConcurrentSourceChecks);
+
+  const measureLink = async (
+    link: DataPathLink,
+    source: SourceResult,
+    options: MeasureOptions,
+  ): Promise<DataPathResult> => {
     const { from, to, port, allowsShortcut = false, knownMtu } = link;
     if (!canTestDataPath(from.host) || !canTestDataPath(to.host)) return { state: 'UNSUPPORTED' };
+    if (source.state === 'MISMATCH' && source.isReachable) return toWrongSource(source);
     const toEnd = ({ host, address }: DataPathMember) => ({ hostId: host.id, address });
-    const path = { from: toEnd(from), to: toEnd(to), port, packetBytes: getTestedBytes(link) };
+    const path = {
+      from: toEnd(from),
+      to: toEnd(to),
+      port,
+      packetBytes: getTestedBytes(link),
+      senderMtu: from.mtu ?? defaultOverlayMtu,
+    };
     const measured = await measureDataPath(commands, path, { ...options, allowsShortcut, knownMtu });
+    if (source.state === 'MISMATCH' && hasArrived(measured)) return toWrongSource(source);
     const result = options.isRoutine ? measured : doubtGuessedLoss(link, measured);
     if (result.state !== 'MTU_LOW' || link.requiredMtu !== null) return result;
     const reason = `the MTU is ${result.mtu}, and the networks could not be read to see whether that is enough`;
@@ -131,7 +178,16 @@ export const createDataPathChecker = ({
       const deadlineMs = performance.now() + timeoutMs;
       const isOverdue = (): boolean => isInterrupted() || performance.now() > deadlineMs;
       const limitReceivers = createConcurrencyLimit(maxConcurrentReceivers);
-      const results = new Map<DataPathLink, DataPathResult>();
+      // These checks send no datagrams, so they need not take turns.
+      const sources = new Map<DataPathLink, SourceResult>();
+      await Promise.all(
+        links.map((link) =>
+          limitSourceChecks(async () => {
+            if (!isOverdue()) sources.set(link, await checkSource(link, isRoutine));
+          }),
+        ),
+      );
+      const results = new Map<DataPathLink, Pick<CheckedDataPath, 'result' | 'source'>>();
       await Promise.all(
         [...groupBy(links, ({ to }) => to.host.id).values()].map((incoming, index) =>
           limitReceivers(async () => {
@@ -139,15 +195,16 @@ export const createDataPathChecker = ({
             const start = index % incoming.length;
             for (const link of [...incoming.slice(start), ...incoming.slice(0, start)]) {
               if (isRoutine && isOverdue()) return;
-              const result = await measureLink(link, { isOverdue, isRoutine });
-              if (!isRoutine || !isOverdue()) results.set(link, result);
+              const source = sources.get(link) ?? { state: 'UNKNOWN' };
+              const result = await measureLink(link, source, { isOverdue, isRoutine });
+              if (!isRoutine || !isOverdue()) results.set(link, { result, source });
             }
           }),
         ),
       );
       return links.flatMap((link) => {
         const result = results.get(link);
-        return result ? [{ ...link, result }] : [];
+        return result ? [{ ...link, ...result }] : [];
       });
     });
 
@@ -170,12 +227,31 @@ export const createDataPathChecker = ({
     const results = new Map(checked.map((link) => [getLinkKey(link), link]));
     return dataPathFaults.update((fault) => {
       const link = results.get(toDirectionKey(fault));
-      return link !== undefined && disprovesFault(link, fault.kind);
+      return link !== undefined && endsFault(link, fault);
     }, found);
   };
 
   return {
-    addresses: createDataPathAddresses({ commands }),
+    addresses,
+    /**
+     * Checks only the source addresses, which also works for hosts outside a swarm.
+     * @param isAssumed the engines were not asked for their data path addresses.
+     * @returns the links with a mismatch.
+     */
+    findMismatches: async <Link extends SourceLink>(
+      links: readonly Link[],
+      { isAssumed }: { isAssumed: boolean },
+    ) => {
+      const checked = await Promise.all(
+        links.map(async (link) => {
+          const source = await limitSourceChecks(() => checkSource(link, isAssumed));
+          return source.state === 'MISMATCH' && source.isReachable
+            ? [{ ...link, source, result: toWrongSource(source) }]
+            : [];
+        }),
+      );
+      return checked.flat();
+    },
     measure,
     store,
     /** Runs a user's check, and stores the faults that it finds. */

@@ -7,15 +7,28 @@ import type { Host } from '../host.ts';
 /** `isGuessed` means that the member may use another one. */
 export type DataPathAddress = { address: string | null; isGuessed: boolean };
 
+/** `mtu` is that of the interface with the address. `isGuessed` means that the swarm may use another address. */
+export type DataPathMember = { host: Host; address: string; isGuessed: boolean; mtu: number | null };
+
+export type DataPathAddresses = ReturnType<typeof createDataPathAddresses>;
+
+/** An engine that has revealed nothing is asked again after a pause that doubles, because each read adds to its log. */
+const minRereadMs = 30_000;
+const maxRereadMs = 900_000;
+
 /** Docker's bridges have the same addresses on every host. */
 const listOtherAddresses = ({ report }: Host, nodeAddress: string): string[] =>
   (report?.addresses ?? [])
     .filter(({ address, interface: name }) => address !== nodeAddress && !/^(docker|br-|veth)/.test(name))
     .map(({ address }) => address);
 
-export const createDataPathAddresses = ({ commands }: Pick<HostDeps, 'commands'>) => {
+export const createDataPathAddresses = ({ commands, clock }: Pick<HostDeps, 'commands' | 'clock'>) => {
   /** By host id, what the engine revealed last. */
   const revealed = new Map<string, { nodeId: string | null; address: string }>();
+  const lastReads = new Map<string, { done: Promise<unknown>; atMs: number; pauseMs: number }>();
+
+  const remember = ({ id, report }: Host, address: string): void =>
+    void revealed.set(id, { nodeId: report?.swarm?.nodeId ?? null, address });
 
   /** Returns the address that was last revealed, or else the address of the host's node. */
   const getKnown = (host: Host): DataPathAddress => {
@@ -39,20 +52,35 @@ export const createDataPathAddresses = ({ commands }: Pick<HostDeps, 'commands'>
     }
   };
 
+  /**
+   * Returns the address that a member joined with as `--data-path-addr`, or else the address of its node. Engine 20.10
+   * reveals the address of every member, but 26.1 does not for one without tasks. This is a verbose network inspect.
+   */
+  const read = async (host: Host): Promise<DataPathAddress> => {
+    const nodeAddress = host.report?.swarm?.nodeAddress ?? null;
+    const others = nodeAddress === null ? [] : listOtherAddresses(host, nodeAddress);
+    if (nodeAddress !== null && others.length > 0) {
+      const inUse = await readAddressesInUse(host);
+      const address = [nodeAddress, ...others].find((candidate) => inUse.includes(candidate));
+      if (address !== undefined) remember(host, address);
+    }
+    return getKnown(host);
+  };
+
   return {
     getKnown,
-    /**
-     * Returns the address that a member joined with as `--data-path-addr`, or else the address of its node. Engine 20.10
-     * reveals the address of every member, but 26.1 does not for one without tasks. This is a verbose network inspect.
-     */
-    read: async (host: Host): Promise<DataPathAddress> => {
-      const { nodeId = null, nodeAddress = null } = host.report?.swarm ?? {};
-      const others = nodeAddress === null ? [] : listOtherAddresses(host, nodeAddress);
-      if (nodeAddress !== null && others.length > 0) {
-        const inUse = await readAddressesInUse(host);
-        const address = [nodeAddress, ...others].find((candidate) => inUse.includes(candidate));
-        if (address !== undefined) revealed.set(host.id, { nodeId, address });
+    read,
+    /** Stores the address with which a host has just joined. */
+    remember,
+    /** Like `read`, but only for an address that is still a guess, and not again soon. */
+    confirm: async (host: Host): Promise<DataPathAddress> => {
+      if (!getKnown(host).isGuessed) return getKnown(host);
+      const [last, atMs] = [lastReads.get(host.id), clock.monotonicMs()];
+      if (!last || atMs - last.atMs >= last.pauseMs) {
+        const pauseMs = last ? Math.min(2 * last.pauseMs, maxRereadMs) : minRereadMs;
+        lastReads.set(host.id, { done: read(host), atMs, pauseMs });
       }
+      await lastReads.get(host.id)?.done;
       return getKnown(host);
     },
   };

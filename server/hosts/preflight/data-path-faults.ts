@@ -3,6 +3,7 @@
 import type { Database } from '../../platform/database/database.ts';
 import { isClusterMember } from '../host.ts';
 import type { Hosts } from '../registry.ts';
+import type { SourceMismatch } from './check-source-address.ts';
 
 /** `from` and `to` are host ids. */
 export type Direction = { clusterId: string; from: string; to: string };
@@ -15,6 +16,7 @@ export type Direction = { clusterId: string; from: string; to: string };
 export type DataPathFault = Direction & { port: number; foundAt: string; isGuessed?: boolean } & (
     | { kind: 'BLOCKED' | 'GOSSIP_BLOCKED' }
     | { kind: 'MTU_LOW'; mtu: number; requiredMtu: number }
+    | ({ kind: 'WRONG_SOURCE' } & SourceMismatch)
   );
 
 export type DataPathFaults = Awaited<ReturnType<typeof openDataPathFaults>>;

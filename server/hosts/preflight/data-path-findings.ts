@@ -27,6 +27,11 @@ export const toLinkResult = (
       return { result: 'OPEN', detail: null };
     case 'MTU_LOW':
       return { result: 'OPEN', detail: `packets of ${getTestedBytes(checked)} bytes are lost` };
+    case 'WRONG_SOURCE':
+      return {
+        result: result.isGuessed ? 'UNTESTABLE' : 'FILTERED',
+        detail: `datagrams come from ${result.mismatch.actual} instead of ${result.mismatch.advertised}`,
+      };
     case 'UNSUPPORTED':
       return { result: 'UNTESTABLE', detail: 'one of the two agents cannot run this test' };
     case 'INCONCLUSIVE':

@@ -5,12 +5,19 @@ import { isIPv6 } from 'node:net';
 import { maxBurst } from '../../../protocol/commands.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { Commands } from '../agents/commands.ts';
+import type { SourceMismatch } from './check-source-address.ts';
 import { type CounterWindow, estimateDelivery } from './estimate-delivery.ts';
 
 type DataPathEnd = { hostId: string; address: string };
 
-/** `packetBytes` is the size of the IP packets to test. */
-export type DataPath = { from: DataPathEnd; to: DataPathEnd; port: number; packetBytes: number };
+/** `packetBytes` is the size of the IP packets to test, and `senderMtu` the MTU of the sender's interface. */
+export type DataPath = {
+  from: DataPathEnd;
+  to: DataPathEnd;
+  port: number;
+  packetBytes: number;
+  senderMtu: number;
+};
 
 /** Why a measurement proves nothing. */
 type Inconclusive = { reason: string };
@@ -20,6 +27,8 @@ export type DataPathResult =
   /** One of the agents lacks the commands for the test. */
   | { state: 'UNSUPPORTED' }
   | { state: 'BLOCKED'; isOwnFirewall: boolean }
+  /** The check of the source address decides this, because the counters also count what the receiver then drops. */
+  | { state: 'WRONG_SOURCE'; mismatch: SourceMismatch; isGuessed: boolean }
   /** `mtu` is the largest size that arrived. */
   | { state: 'MTU_LOW'; mtu: number }
   /** `isPortOpen` means that only the packet size is unknown. */
@@ -52,6 +61,16 @@ const noCounters: Inconclusive = {
   reason: 'the receiver’s agent does not have its data path address, as behind NAT or in a container',
 };
 
+const ipv4HeaderBytes = 20;
+
+/**
+ * Linux sets "don't fragment" on a datagram that fits the interface, and Node cannot change that. Docker's VXLAN does not
+ * set it, and neither do the fragments of a larger datagram. This returns the size that makes two full fragments, so
+ * that a path which drops large packets leaves no small remainder in the receiver's reassembly queue.
+ */
+const getFragmentedBytes = (mtu: number): number =>
+  ipv4HeaderBytes + Math.min(2 * 8 * Math.floor((mtu - ipv4HeaderBytes) / 8), maxBurst.bytes + 8);
+
 export type MeasureOptions = {
   /** Whether the time for the check is up. */
   isOverdue: () => boolean;
@@ -65,7 +84,7 @@ export type MeasureOptions = {
 
 export const measureDataPath = async (
   commands: Pick<Commands, 'read'>,
-  { from, to, port, packetBytes }: DataPath,
+  { from, to, port, packetBytes, senderMtu }: DataPath,
   { isOverdue, isRoutine = false, allowsShortcut = false, knownMtu }: MeasureOptions,
 ): Promise<DataPathResult> => {
   const headerBytes = isIPv6(to.address) ? 48 : 28;
@@ -160,6 +179,13 @@ export const measureDataPath = async (
   const small = await measure(smallPacketBytes);
   if (typeof small === 'object') return { state: 'INCONCLUSIVE', isPortOpen: false, ...small };
   if (small !== 'ARRIVED') return { state: 'BLOCKED', isOwnFirewall: small === 'REFUSED_BY_SENDER' };
+  // IPv6 routers never fragment.
+  const fragmented =
+    large === 'LOST' && packetBytes > smallPacketBytes && !isIPv6(to.address)
+      ? await measure(getFragmentedBytes(senderMtu))
+      : 'LOST';
+  if (fragmented === 'ARRIVED') return { state: 'OPEN' };
+  if (typeof fragmented === 'object') return { state: 'INCONCLUSIVE', isPortOpen: true, ...fragmented };
   // The path may have been repaired between the two measurements.
   const largeAgain = typeof large === 'object' ? large : await measure(packetBytes);
   if (largeAgain === 'ARRIVED') return { state: 'OPEN' };

@@ -2,6 +2,7 @@
 import { getHostClusterId, type Host } from '../host.ts';
 import { isBlocked } from './blocked-ports.ts';
 import type { DataPathLink } from './check-data-paths.ts';
+import type { SourceLink } from './check-source-address.ts';
 import type { DataPathFaults } from './data-path-faults.ts';
 import { defaultDataPathPort } from './pairs.ts';
 import type { ProbedLink, ProbeLink } from './probe-ports.ts';
@@ -55,6 +56,29 @@ const listIsolatedEnds = (links: readonly ProbedLink[]): Set<number> => {
   return new Set(tested.flatMap(({ from, to }) => [from, to]).filter((index) => !connected.has(index)));
 };
 
+const toMember = (end: LinkEnd | undefined, ready: ReadyHost | undefined) => {
+  if (!end || !ready?.dataPathAddress) return null;
+  const { dataPathAddress: address, mtu } = ready;
+  return {
+    host: end.host,
+    address,
+    isGuessed: end.isDataPathGuessed,
+    mtu,
+    isInUse: address === end.swarmDataPath,
+  };
+};
+
+/** Converts the data paths among the links, for a check of their source addresses. */
+export const toSourceLinks = (
+  ends: readonly LinkEnd[],
+  hosts: readonly ReadyHost[],
+  links: readonly ProbeLink[],
+): SourceLink[] =>
+  links.flatMap((link) => {
+    const [from, to] = [link.from, link.to].map((index) => toMember(ends[index], hosts[index]));
+    return link.isData && from && to ? [{ from, to, port: link.port }] : [];
+  });
+
 /** @param hosts in the order of `ends`. */
 export const selectMemberLinks = async <Link extends ProbedLink>(
   deps: MemberLinkDeps,
@@ -65,20 +89,8 @@ export const selectMemberLinks = async <Link extends ProbedLink>(
   const requiredMtus = new Map<string, Promise<number | null>>();
   const selected = new Map<Link, DataPathLink>();
   const isolated = listIsolatedEnds(links);
-  const toMember = (index: number) => {
-    const [end, ready] = [ends[index], hosts[index]];
-    if (!end || !ready?.dataPathAddress) return null;
-    const { dataPathAddress: address, mtu } = ready;
-    return {
-      host: end.host,
-      address,
-      isGuessed: end.isDataPathGuessed,
-      mtu,
-      isInUse: address === end.swarmDataPath,
-    };
-  };
   for (const link of links.filter(({ isData }) => isData)) {
-    const [from, to] = [toMember(link.from), toMember(link.to)];
+    const [from, to] = [link.from, link.to].map((index) => toMember(ends[index], hosts[index]));
     const clusterId = from && getActiveClusterId(from.host);
     if (!from || !to || !clusterId || getActiveClusterId(to.host) !== clusterId) continue;
     const reading = requiredMtus.get(clusterId) ?? deps.overlayMtuOf(clusterId);

@@ -13,7 +13,12 @@ import { getHostClusterId } from '../host.ts';
 import { isAddressChangeEvident } from '../renames.ts';
 import { checkAddressPool, checkNetworkSubnets, type ListClusterNetworks } from './address-pool.ts';
 import { checkBlockedPorts, checkTakenPorts, checkUntestedPorts } from './blocked-ports.ts';
-import type { CheckedDataPath, DataPathChecker, DataPathLink } from './check-data-paths.ts';
+import {
+  type CheckedDataPath,
+  type DataPathChecker,
+  type DataPathLink,
+  listMismatchedPaths,
+} from './check-data-paths.ts';
 import {
   checkEngineSettings,
   checkFirewallBackends,
@@ -29,6 +34,7 @@ import {
   listMissingFaultLinks,
   type MemberLinkDeps,
   selectMemberLinks,
+  toSourceLinks,
 } from './member-links.ts';
 import { defaultDataPathPort, planProbeLinks } from './pairs.ts';
 import {
@@ -50,6 +56,7 @@ import {
   type ReadyLink,
   warningFinding,
 } from './readiness.ts';
+import { listSourceFindings } from './source-address-findings.ts';
 
 const address = z.string().trim().min(1).max(255);
 
@@ -176,10 +183,23 @@ const runPreflight = async (
       return checked ? { ...link, ...toLinkResult(checked) } : link;
     }),
   };
+  const futureLinks = toSourceLinks(
+    participants,
+    hosts,
+    probedLinks.filter((link) => !memberLinks.has(link)),
+  );
+  const futureMismatches = await deps.dataPaths.findMismatches(futureLinks, { isAssumed: false });
+  // Opening the port would not help a link with a wrong source address.
+  const portLinks = probed.links.filter((_, index) => {
+    const link = probedLinks[index];
+    return !link || results.get(link)?.result.state !== 'WRONG_SOURCE';
+  });
   const findings: ReadinessFinding[] = [
     ...participants.flatMap(({ addresses }) => addresses.findings),
     ...checkSwarmErrors(participants.map(({ host }) => host)),
-    ...checkBlockedPorts(ends, probed.links),
+    ...checkBlockedPorts(ends, portLinks),
+    ...listSourceFindings(listMismatchedPaths(dataPaths), true),
+    ...listSourceFindings(listMismatchedPaths(futureMismatches), false),
     ...listDataPathFindings(dataPaths),
     ...checkGuessedAddresses(dataPaths),
     ...(await checkPublishedPorts(

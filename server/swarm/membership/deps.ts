@@ -2,6 +2,7 @@
 
 import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
 import type { ListClusterNetworks } from '../../hosts/preflight/address-pool.ts';
+import type { DataPathChecker } from '../../hosts/preflight/check-data-paths.ts';
 import type { DataPathFaults } from '../../hosts/preflight/data-path-faults.ts';
 import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import type { Authorize } from '../../operations/action.ts';
@@ -17,6 +18,7 @@ export type MembershipDeps = ObjectDeps &
     db: Database;
     agentConnections: AgentConnections;
     probePorts: ProbePorts;
+    dataPaths: DataPathChecker;
     dataPathFaults: DataPathFaults;
     networksOf: ListClusterNetworks;
     authorize: Authorize;

@@ -2,9 +2,10 @@
 // that cause them. The functions are pure.
 import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
 import type { Cluster } from '../clusters/cluster.ts';
+import { getDetectionMs } from '../clusters/health/health-delays.ts';
 import type { NetworkFault } from '../clusters/health/node-faults.ts';
 import type { ListNetworks } from './attachments.ts';
-import { blameNodes, type Path } from './blame.ts';
+import { blameNodes, blameWrongSources, type Path } from './blame.ts';
 import { type GossipGap, type GossipView, gossipGraceMs } from './gossip.ts';
 
 type Cause = NetworkFault['cause'];
@@ -23,22 +24,36 @@ export type NetworkAssessment = {
   DATA_PATH_BLOCKED: PathGroup<DataPathFault>;
   GOSSIP_BROKEN: PathGroup<GossipGap>;
   PATH_MTU_LOW: PathGroup<DataPathFault>;
+  SOURCE_ADDRESS_MISMATCH: PathGroup<DataPathFault>;
 };
 
 /** In the order in which they become the cause of a node's health. */
-const causes: readonly Cause[] = ['DATA_PATH_BLOCKED', 'GOSSIP_BROKEN', 'PATH_MTU_LOW'];
+const causes: readonly Cause[] = [
+  'SOURCE_ADDRESS_MISMATCH',
+  'DATA_PATH_BLOCKED',
+  'GOSSIP_BROKEN',
+  'PATH_MTU_LOW',
+];
 
 /** Agents report one loss of gossip at different times. The first gap alone does not show which node is cut off. */
 const reportSkewMs = 30_000;
+/** The losses with other peers are confirmed at most this long after the first one. */
+const witnessDelayMs = 30_000;
 
 export const isPathUsed = ({ networks }: BrokenPath<unknown>): boolean => networks?.length !== 0;
+
+const isUp = ({ nodes }: Cluster, id: string): boolean => (nodes.get(id)?.status.state ?? 'DOWN') !== 'DOWN';
+
+/** The outage of a node is a problem of its own. */
+const selectBetweenUpNodes = <Found extends Path>(cluster: Cluster, paths: readonly Found[]): Found[] =>
+  paths.filter(({ from, to }) => isUp(cluster, from) && isUp(cluster, to));
 
 /**
  * @param isEvidence whether a path is certain enough to blame a node for it.
  * @param areConnected whether two nodes are known not to have this fault between them.
  */
 export const groupPaths = <Detail>(
-  { nodes }: Cluster,
+  cluster: Cluster,
   cause: Cause,
   paths: readonly BrokenPath<Detail>[],
   {
@@ -46,9 +61,8 @@ export const groupPaths = <Detail>(
     areConnected,
   }: { isEvidence: (detail: Detail) => boolean; areConnected: (a: string, b: string) => boolean },
 ): PathGroup<Detail> => {
-  const isUp = (id: string): boolean => (nodes.get(id)?.status.state ?? 'DOWN') !== 'DOWN';
-  // The outage of a node is a problem of its own.
-  const current = paths.filter(({ from, to }) => isUp(from) && isUp(to));
+  const { nodes } = cluster;
+  const current = selectBetweenUpNodes(cluster, paths);
   if (current.length === 0) return { paths: [], blamedIds: new Set() };
   const blamedIds = blameNodes(
     current.filter(({ detail }) => isEvidence(detail)),
@@ -56,8 +70,23 @@ export const groupPaths = <Detail>(
       areConnected,
       isBlamed: (id) => nodes.get(id)?.faults?.network?.cause === cause,
       isManager: (id) => Boolean(nodes.get(id)?.managerStatus),
-      upCount: [...nodes.keys()].filter(isUp).length,
+      upCount: [...nodes.keys()].filter((id) => isUp(cluster, id)).length,
     },
+  );
+  return { paths: current, blamedIds };
+};
+
+/** @param isEvidence whether a path is certain enough to blame a node for it. */
+export const groupWrongSources = (
+  cluster: Cluster,
+  paths: readonly BrokenPath<DataPathFault>[],
+  isEvidence: (detail: DataPathFault) => boolean,
+  nowMs: number,
+): PathGroup<DataPathFault> => {
+  const current = selectBetweenUpNodes(cluster, paths);
+  const blamedIds = blameWrongSources(
+    current.filter(({ detail }) => isEvidence(detail)),
+    ({ sinceMs }) => nowMs - sinceMs >= getDetectionMs(cluster) + witnessDelayMs,
   );
   return { paths: current, blamedIds };
 };

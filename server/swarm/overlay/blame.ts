@@ -51,3 +51,22 @@ export const blameNodes = (
   }
   return blamed;
 };
+
+/**
+ * A wrong source address needs no witness. The node with the most such paths is the cause, as when all managers respond
+ * to one node through a tunnel. Otherwise the sender is.
+ * @param isComplete whether a single path has lasted so long that no others will follow.
+ */
+export const blameWrongSources = <Found extends Path>(
+  paths: readonly Found[],
+  isComplete: (path: Found) => boolean,
+): Set<string> => {
+  const peers = mapPeers(paths);
+  const countPeers = (id: string): number => peers.get(id)?.length ?? 0;
+  return new Set(
+    paths.flatMap((path) => {
+      const id = countPeers(path.to) > countPeers(path.from) ? path.to : path.from;
+      return countPeers(id) > 1 || isComplete(path) ? id : [];
+    }),
+  );
+};

@@ -5,9 +5,11 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { storeNodeFaults } from '../clusters/health/store-node-faults.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import {
+  type BrokenPath,
   findNetworkFault,
   groupGossipGaps,
   groupPaths,
+  groupWrongSources,
   isPathUsed,
   type NetworkAssessment,
   type PathGroup,
@@ -27,6 +29,12 @@ export type ClusterWatchDeps = ProberDeps &
 /** The first probes and reads after a start of the server have ended by then. */
 const settleMs = 30_000;
 
+const causeByKind = {
+  BLOCKED: 'DATA_PATH_BLOCKED',
+  MTU_LOW: 'PATH_MTU_LOW',
+  WRONG_SOURCE: 'SOURCE_ADDRESS_MISMATCH',
+} as const;
+
 export const createClusterWatch = (deps: ClusterWatchDeps) => {
   const { config, hosts, clusters, state, dataPathFaults, clock } = deps;
   const settledAtMs = clock.monotonicMs() + settleMs;
@@ -36,7 +44,7 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
   let assessment: NetworkAssessment | null = null;
 
   const prober = createProber(deps, (fault) => {
-    const paths = assessment?.[fault.kind === 'BLOCKED' ? 'DATA_PATH_BLOCKED' : 'PATH_MTU_LOW'].paths ?? [];
+    const paths = fault.kind === 'GOSSIP_BLOCKED' ? [] : (assessment?.[causeByKind[fault.kind]].paths ?? []);
     const path = paths.find(({ detail }) => detail.from === fault.from && detail.to === fault.to);
     return !path || isPathUsed(path);
   });
@@ -75,22 +83,23 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
   const assess = (cluster: Cluster): NetworkAssessment => {
     const nowMs = clock.now().getTime();
     const listNetworks = trackUsage(cluster.id, nowMs);
-    const groupFaults = (
-      cause: 'DATA_PATH_BLOCKED' | 'PATH_MTU_LOW',
-      kind: FaultKind,
-    ): PathGroup<DataPathFault> => {
-      const paths = dataPathFaults.list(cluster.id).flatMap((fault) => {
+    const listPaths = (kind: FaultKind): BrokenPath<DataPathFault>[] =>
+      dataPathFaults.list(cluster.id).flatMap((fault) => {
         const path = { from: getNodeId(fault.from), to: getNodeId(fault.to) };
         return fault.kind === kind
           ? { ...path, sinceMs: Date.parse(fault.foundAt), networks: listNetworks(path), detail: fault }
           : [];
       });
+    const groupFaults = (kind: 'BLOCKED' | 'MTU_LOW'): PathGroup<DataPathFault> => {
       const areConnected = (a: string, b: string): boolean =>
         prober.areConnected(getHostId(a), getHostId(b), kind);
-      return groupPaths(cluster, cause, paths, { isEvidence: isRetested, areConnected });
+      return groupPaths(cluster, causeByKind[kind], listPaths(kind), {
+        isEvidence: isRetested,
+        areConnected,
+      });
     };
     return {
-      DATA_PATH_BLOCKED: groupFaults('DATA_PATH_BLOCKED', 'BLOCKED'),
+      DATA_PATH_BLOCKED: groupFaults('BLOCKED'),
       GOSSIP_BROKEN: groupGossipGaps(
         cluster,
         addBlockedPorts(cluster, trackGossip(cluster, nowMs)),
@@ -98,7 +107,8 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
         listNetworks,
         nowMs,
       ),
-      PATH_MTU_LOW: groupFaults('PATH_MTU_LOW', 'MTU_LOW'),
+      PATH_MTU_LOW: groupFaults('MTU_LOW'),
+      SOURCE_ADDRESS_MISMATCH: groupWrongSources(cluster, listPaths('WRONG_SOURCE'), isRetested, nowMs),
     };
   };
 

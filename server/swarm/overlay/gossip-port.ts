@@ -15,9 +15,10 @@ export const isGossipPortOpen = async (
   commands: Pick<Commands, 'read'>,
   { from, to }: DataPathLink,
 ): Promise<boolean | undefined> => {
-  const [source, address] = [from, to].map(({ host }) => host.report?.swarm?.nodeAddress);
-  if (!source || !address || !from.host.report?.allow.includes('SendProbes')) return undefined;
-  const probes = [{ source, address, port: gossipPort, protocol: 'tcp' as const, greet: false }];
+  const address = to.host.report?.swarm?.nodeAddress;
+  if (!address || !from.host.report?.allow.includes('SendProbes')) return undefined;
+  // The route chooses the source address, as it does for Docker's own connections.
+  const probes = [{ address, port: gossipPort, protocol: 'tcp' as const, greet: false }];
   // No data is sent, so the nonce is not used.
   const body = { kind: 'SendProbes', nonce: 'none', probes, timeoutMs: connectTimeoutMs } as const;
   const outcome = (await commands.read(from.host.id, body, commandTimeoutMs).catch(ignoreFailure))

@@ -1,11 +1,8 @@
 // Selects the nodes of a cluster whose overlay network can be tested, and builds the links between them.
 import { capabilities, listUnmetNeeds } from '../../../protocol/capabilities.ts';
 import type { Host } from '../../hosts/host.ts';
-import {
-  type DataPathLink,
-  type DataPathMember,
-  dataPathCommands,
-} from '../../hosts/preflight/check-data-paths.ts';
+import { type DataPathLink, dataPathCommands } from '../../hosts/preflight/check-data-paths.ts';
+import type { DataPathMember } from '../../hosts/preflight/data-path-addresses.ts';
 import { defaultDataPathPort } from '../../hosts/preflight/pairs.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';

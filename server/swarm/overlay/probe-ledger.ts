@@ -12,7 +12,7 @@ import { mapPeers } from './blame.ts';
 import { type Probe, toBothDirections } from './probe-schedule.ts';
 
 export type FaultKind = DataPathFault['kind'];
-const faultKinds: readonly FaultKind[] = ['BLOCKED', 'GOSSIP_BLOCKED', 'MTU_LOW'];
+const faultKinds: readonly FaultKind[] = ['BLOCKED', 'GOSSIP_BLOCKED', 'MTU_LOW', 'WRONG_SOURCE'];
 
 /** A direction that has passed counts as working for this long. */
 const passLifetimeMs = 600_000;
@@ -97,8 +97,12 @@ export const createProbeLedger = () => {
           Math.min(intervalMs, isUsed(fault) ? maxRetestMs : maxUnusedRetestMs)
         );
       };
+      // A suspect whose retests stay inconclusive is tested less and less often.
+      const isSuspectDue = (suspect: DataPathFault): boolean =>
+        nowMs - getLastTestMs(suspect) >=
+        Math.max(confirmMs, Math.min((nowMs - Date.parse(suspect.foundAt)) / 4, maxUnusedRetestMs));
       const due = [
-        ...[...suspects.values()].filter((suspect) => nowMs - getLastTestMs(suspect) >= confirmMs),
+        ...[...suspects.values()].filter(isSuspectDue),
         ...faults.filter(isDue).sort((a, b) => getLastTestMs(a) - getLastTestMs(b)),
       ];
       return due.length === 0
@@ -129,8 +133,10 @@ export const createProbeLedger = () => {
             testedAtMs.set(key, now.getTime());
             suspects.delete(key);
             if (loss) confirmed.push(loss);
-          } else if (!loss) suspects.delete(key);
-          else if (suspect && now.getTime() - Date.parse(suspect.foundAt) >= confirmMs) {
+          } else if (!loss) {
+            if (disprovesFault(link, kind)) suspects.delete(key);
+            else if (suspect) testedAtMs.set(key, now.getTime());
+          } else if (suspect && now.getTime() - Date.parse(suspect.foundAt) >= confirmMs) {
             testedAtMs.set(key, now.getTime());
             suspects.delete(key);
             confirmed.push({ ...loss, foundAt: suspect.foundAt });

@@ -3,9 +3,9 @@ import type { Clock } from '../../../shared/clock.ts';
 import {
   type DataPathChecker,
   type DataPathLink,
-  type DataPathMember,
   getLinkKey,
 } from '../../hosts/preflight/check-data-paths.ts';
+import type { DataPathMember } from '../../hosts/preflight/data-path-addresses.ts';
 import {
   type DataPathFault,
   type DataPathFaults,
@@ -143,6 +143,14 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
       const routineKeys = new Set(checked.filter(({ probe }) => probe.purpose === 'ROUTINE').map(getLinkKey));
       for (const { from, to, kind } of suspected.filter((loss) => routineKeys.has(toDirectionKey(loss))))
         schedule.requestWitnesses({ from, to, isSmall: kind !== 'MTU_LOW', purpose: 'FOLLOW_UP' }, hostIds);
+      // The repair names each peer, so all of them must be known.
+      const senderIds = suspected.flatMap((loss) =>
+        loss.kind === 'WRONG_SOURCE' && !loss.isGuessed ? loss.from : [],
+      );
+      for (const from of new Set(senderIds)) {
+        const untested = [...ends.keys()].filter((to) => to !== from && !ledger.isSuspected({ from, to }));
+        schedule.addUrgent(untested.map((to) => ({ from, to, isSmall: true, purpose: 'FOLLOW_UP' })));
+      }
       await dataPaths.store(checked, confirmed);
     },
   };

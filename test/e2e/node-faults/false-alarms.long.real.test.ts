@@ -1,10 +1,12 @@
 // An hour of harmless trouble on the reference swarm impairs no node: `npm test -- --false-alarms`.
 // docs/development/reference-swarm.md describes the variables.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { readProblemHistory } from '../../support/problem-log.ts';
 import { until } from '../../support/until.ts';
 import { startTimeoutMs } from '../reference-swarm/installation.ts';
+import { addOtherAddresses } from './harmless-networks.ts';
 import { harmlessPhases } from './harmless-phases.ts';
 import { networkCauses, startWatchedSwarm, type WatchedSwarm, workCauses } from './watch.ts';
 
@@ -49,6 +51,8 @@ describe.skipIf(engines.kind !== 'real')(`a swarm whose nodes work (${enginesLab
       for (const { name, play } of phases) {
         if (!isFirstPass && getMinutes() >= minutes) break;
         log(`minute ${Math.floor(getMinutes())} of ${minutes}: ${name}`);
+        // One worker has several addresses in every phase.
+        await addOtherAddresses(at(swarm.hosts, 1));
         await play(watched, holdSeconds);
         await until(
           async () => {

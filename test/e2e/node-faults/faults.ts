@@ -9,6 +9,7 @@ import { callDocker } from '../../support/docker.ts';
 import { until } from '../../support/until.ts';
 import { listBrokenPaths, setPathWidth } from './overlay.ts';
 import { serverLinkFault } from './server-link.ts';
+import { secondSourceAddress } from './source-address.ts';
 import type { Problem, WatchedSwarm } from './watch.ts';
 
 export type Target = { watched: WatchedSwarm; swarm: ReferenceSwarm; host: LabHost };
@@ -118,6 +119,7 @@ export const faults = {
     healthCauses: ['PATH_MTU_LOW'],
     cleanUp: (target) => setPathsWidth(target, 'full'),
   },
+  'source-address': secondSourceAddress,
   disk: {
     inject: async ({ host }) => {
       await fillEngineDisk(host, 100);

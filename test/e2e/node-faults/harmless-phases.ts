@@ -8,7 +8,8 @@ import { at } from '../../support/at.ts';
 import { until } from '../../support/until.ts';
 import { runOnWorkstation } from '../reference-swarm/installation.ts';
 import { releaseTwoServices } from './faults.ts';
-import { findShopTask } from './overlay.ts';
+import { addFragmentingRouter } from './harmless-networks.ts';
+import { findShopTask, listBrokenPaths } from './overlay.ts';
 import { formatProblem, type WatchedSwarm } from './watch.ts';
 
 /** `holdSeconds` is how long the state of a phase lasts. */
@@ -138,6 +139,24 @@ const lowerHostMtu: Phase = async ({ swarm }, seconds) => {
   await setMtu(1_500);
 };
 
+const fragmentBetweenWorkers: Phase = async ({ swarm, log }, seconds) => {
+  const router = await addFragmentingRouter(swarm, at(swarm.hosts, 1), at(swarm.hosts, 2));
+  try {
+    expect(await listBrokenPaths(swarm)).toEqual([]);
+    await until(
+      async () => Math.min(...(await router.countProbes())) > 0,
+      'full-size probes cross the router in both directions',
+      240_000,
+      1_000,
+    );
+    // A loss would be confirmed 35 seconds later.
+    await hold(Math.max(50, seconds));
+    log(`  full-size probes through the router: ${(await router.countProbes()).join(' and ')}`);
+  } finally {
+    await router.remove();
+  }
+};
+
 const fillDiskNearly: Phase = async (watched, seconds) => {
   const { host } = at(await watched.swarm.listContainers('shop_db'), 0);
   await fillEngineDisk(host, 90);
@@ -176,5 +195,6 @@ export const harmlessPhases: Readonly<Record<string, Phase>> = {
   cpu: keepCpuBusy,
   maintenance: rebootInMaintenance,
   mtu: lowerHostMtu,
+  fragments: fragmentBetweenWorkers,
   disk: fillDiskNearly,
 };

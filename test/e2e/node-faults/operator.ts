@@ -128,6 +128,7 @@ const actions: readonly (readonly [RegExp, Action])[] = [
   [/^Test the ports .* If they are open, restart Docker on /, restartIfPortsAreOpen],
   [/^Check the server’s own network /, openServerAddress],
   [/^Raise the MTU /, raiseMtu],
+  [/^Make \S+ send from /, onEachHost((host, { command }) => host.exec(['sh', '-ec', command]))],
   [/^Start (manager|worker\d)\b/, onEachHost((host) => host.start())],
   [/ systemctl restart docker$/, restartEngine],
   [/: (mount|docker start) /, onEachHost((host, { command }) => host.exec(['sh', '-ec', command]))],

@@ -28,7 +28,12 @@ export type WatchedSwarm = Installation & {
   stopWatching(): Promise<void>;
 };
 
-export const networkCauses = ['DATA_PATH_BLOCKED', 'GOSSIP_BROKEN', 'PATH_MTU_LOW'];
+export const networkCauses = [
+  'DATA_PATH_BLOCKED',
+  'GOSSIP_BROKEN',
+  'PATH_MTU_LOW',
+  'SOURCE_ADDRESS_MISMATCH',
+];
 /** The causes that impair a node which Docker lists as Ready and whose engine responds. */
 export const workCauses = [...networkCauses, 'TASKS_REJECTED', 'DISK_FULL'];
 

@@ -23,6 +23,7 @@ const impairedLabels: typeof downLabels = {
   DATA_PATH_BLOCKED: 'Network blocked',
   GOSSIP_BROKEN: 'Network broken',
   PATH_MTU_LOW: 'Loses large packets',
+  SOURCE_ADDRESS_MISMATCH: 'Wrong source address',
   TASKS_REJECTED: 'Rejects tasks',
   DISK_FULL: 'Disk full',
 };

@@ -7,8 +7,10 @@ import {
   type CheckedDataPath,
   canTestDataPath,
   disprovesFault,
+  listMismatchedPaths,
 } from '../../../hosts/preflight/check-data-paths.ts';
 import { formatOverlayPorts } from '../../../hosts/preflight/pairs.ts';
+import { explainMismatches } from '../../../hosts/preflight/source-address-findings.ts';
 import type { Run } from '../../../operations/action.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -31,7 +33,7 @@ import type { MaintenanceDeps } from './deps.ts';
  * was inconclusive.
  */
 export type NetworkResult = {
-  kind: 'gossip' | 'gossipPort' | 'port' | 'mtu' | 'tasks';
+  kind: 'gossip' | 'gossipPort' | 'source' | 'port' | 'mtu' | 'tasks';
   key: string;
   isWorking: boolean | null;
   from: string;
@@ -97,7 +99,14 @@ const toPathResults = (link: CheckedDataPath, from: OverlayMember, to: OverlayMe
   const reason = result.state === 'INCONCLUSIVE' ? result.reason : '';
   const isOpen = disprovesFault(link, 'BLOCKED') || (result.state === 'BLOCKED' ? false : null);
   const isWide = disprovesFault(link, 'MTU_LOW') || (result.state === 'MTU_LOW' ? false : null);
-  return [toResult('port', from, to, isOpen, reason), toResult('mtu', from, to, isWide, reason)];
+  const [mismatch] = explainMismatches(listMismatchedPaths([link]));
+  const isSourceRight = disprovesFault(link, 'WRONG_SOURCE') || (mismatch ? false : null);
+  const sourceDetail = mismatch?.description ?? 'the source address is unknown';
+  return [
+    toResult('source', from, to, isSourceRight, sourceDetail),
+    toResult('port', from, to, isOpen, reason),
+    toResult('mtu', from, to, isWide, reason),
+  ];
 };
 
 /** Tests both directions between the node and each peer, with full-size packets and on 7946/tcp. */
@@ -192,6 +201,8 @@ export const explainResults = (
   const formatAll = (field: 'from' | 'to' | 'detail'): string =>
     formatSortedNames(results.map((result) => result[field]));
   const ports = `every node must reach every other on ${formatOverlayPorts(port)}`;
+  const [wrongSource] = ofKind('source');
+  if (wrongSource) return wrongSource.detail;
   if (ofKind('port').length > 0)
     return `the traffic of overlay networks is blocked ${formatDirections(ofKind('port'))}; ${ports}`;
   if (ofKind('gossipPort').length > 0)

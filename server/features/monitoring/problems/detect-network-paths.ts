@@ -5,9 +5,12 @@ import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { DataPathFault } from '../../../hosts/preflight/data-path-faults.ts';
 import { mtuOption } from '../../../hosts/preflight/overlay-mtu.ts';
 import { formatOverlayPorts } from '../../../hosts/preflight/pairs.ts';
+import { explainMismatches } from '../../../hosts/preflight/source-address-findings.ts';
 import { isPathUsed, type NetworkAssessment, type PathGroup } from '../../../swarm/overlay/assess-network.ts';
-import { type NetworkContext, summarizePaths } from './network-finding.ts';
+import { getNodeName, type NetworkContext, summarizePaths } from './network-finding.ts';
 import type { DetectedProblem } from './problem.ts';
+
+const maxNamedSenders = 3;
 
 const isHarmful = ({ paths }: PathGroup<DataPathFault>): boolean =>
   paths.some((path) => isPathUsed(path) && !path.detail.isGuessed);
@@ -75,12 +78,48 @@ const detectNarrowPaths = (context: NetworkContext, group: PathGroup<DataPathFau
   ];
 };
 
-/** Whether gossip fails on a path whose data path is blocked too. */
-export const isGossipAlsoBroken = ({
-  DATA_PATH_BLOCKED: blocked,
-  GOSSIP_BROKEN: gossip,
-}: NetworkAssessment): boolean => {
-  const pairs = new Set(blocked.paths.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
+/** The step repairs one sender. The problem then continues with the next. */
+const detectWrongSources = (context: NetworkContext, group: PathGroup<DataPathFault>): DetectedProblem[] => {
+  const explanations = explainMismatches(
+    group.paths.flatMap(({ from, to, detail }) =>
+      detail.kind === 'WRONG_SOURCE'
+        ? {
+            ...detail,
+            hostId: detail.from,
+            from: getNodeName(context, from),
+            to: getNodeName(context, to),
+            isGuessed: detail.isGuessed === true,
+          }
+        : [],
+    ),
+  );
+  const [first] = explanations;
+  if (!first) return [];
+  const { base, idleSeverity, usage, blamed, between, toTestStep } = summarizePaths(context, group);
+  const named = explanations.slice(0, maxNamedSenders).map(({ description }) => description);
+  const rest = explanations.length > maxNamedSenders ? '. More nodes have the same fault' : '';
+  return [
+    {
+      ...base,
+      kind: 'SOURCE_ADDRESS_MISMATCH',
+      severity: isHarmful(group) ? 'ERROR' : idleSeverity,
+      what: `overlay networks of ${context.cluster.name} lose ${blamed ? `the traffic of ${blamed}` : `all traffic ${between}`}`,
+      cause: `${named.join('; ')}${rest}${usage}`,
+      next: first.repair,
+      alternative: toTestStep('Test the paths, and list the repair for each node'),
+    },
+  ];
+};
+
+/** Whether gossip fails on a path whose data path is broken too. */
+export const isGossipAlsoBroken = (
+  assessment: NetworkAssessment,
+  cause: 'DATA_PATH_BLOCKED' | 'SOURCE_ADDRESS_MISMATCH',
+): boolean => {
+  const gossip = assessment.GOSSIP_BROKEN;
+  const pairs = new Set(
+    assessment[cause].paths.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]),
+  );
   return gossip.paths.some(({ from, to, detail }) => !detail.serviceIds && pairs.has(`${from} ${to}`));
 };
 
@@ -88,6 +127,11 @@ export const detectDataPathProblems = (
   context: NetworkContext,
   assessment: NetworkAssessment,
 ): DetectedProblem[] => [
-  ...detectBlockedPaths(context, assessment.DATA_PATH_BLOCKED, isGossipAlsoBroken(assessment)),
+  ...detectWrongSources(context, assessment.SOURCE_ADDRESS_MISMATCH),
+  ...detectBlockedPaths(
+    context,
+    assessment.DATA_PATH_BLOCKED,
+    isGossipAlsoBroken(assessment, 'DATA_PATH_BLOCKED'),
+  ),
   ...detectNarrowPaths(context, assessment.PATH_MTU_LOW),
 ];

@@ -36,8 +36,13 @@ export const createNetworkDetector = ({ clusters, hosts, state, networkWatcher }
     if (!assessment) return [];
     const context = { cluster, hosts, inMaintenance: mapNodesInMaintenance(operations) };
     const paths = detectDataPathProblems(context, assessment);
-    // The problem of the blocked port then names all ports.
-    const cover = isGossipAlsoBroken(assessment) && paths.find(({ severity }) => severity === 'ERROR');
+    // The problem of a blocked port then names all ports. A firewall also drops gossip from a wrong source address.
+    const cover = paths.find(
+      ({ kind, severity }) =>
+        severity === 'ERROR' &&
+        (kind === 'DATA_PATH_BLOCKED' || kind === 'SOURCE_ADDRESS_MISMATCH') &&
+        isGossipAlsoBroken(assessment, kind),
+    );
     const gossip = detectBrokenGossip(context, assessment.GOSSIP_BROKEN, state);
     return [
       ...paths,
@@ -81,7 +86,8 @@ export const createNetworkDetector = ({ clusters, hosts, state, networkWatcher }
       const isNetworkUnknown =
         cluster.readError !== null || networkWatcher.getAssessment(cluster.id) === null;
       if (kind === 'GOSSIP_BROKEN') return isSettling || isNetworkUnknown;
-      if (kind === 'DATA_PATH_BLOCKED' || kind === 'PATH_MTU_LOW') return isNetworkUnknown;
+      if (kind === 'DATA_PATH_BLOCKED' || kind === 'PATH_MTU_LOW' || kind === 'SOURCE_ADDRESS_MISMATCH')
+        return isNetworkUnknown;
       if (kind !== 'SUBNET_FULL') return false;
       const isRead = state.networks(cluster.id) !== null && state.readAt(cluster.id).tasks !== null;
       return !isRead || cluster.readError !== null;

@@ -91,6 +91,8 @@ export const problemKinds = {
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
   GOSSIP_BROKEN: 'Nodes do not exchange the state of overlay networks (port 7946).',
   DATA_PATH_BLOCKED: 'The port of overlay networks (4789/udp) is blocked between nodes.',
+  SOURCE_ADDRESS_MISMATCH:
+    'A node sends overlay traffic from another address than it advertises, so its peers drop it.',
   PATH_MTU_LOW: 'The packets of overlay networks are too large for the path between nodes.',
   SUBNET_FULL: 'An overlay network has no free IP addresses, or almost none.',
   ENGINE_DOWN: 'The Docker Engine of a host does not answer.',

@@ -55,6 +55,7 @@ export const getHealthDelayMs = (
     case 'DATA_PATH_BLOCKED':
     case 'GOSSIP_BROKEN':
     case 'PATH_MTU_LOW':
+    case 'SOURCE_ADDRESS_MISMATCH':
     case 'TASKS_REJECTED':
     case 'DISK_FULL':
     case null:

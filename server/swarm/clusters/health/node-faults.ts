@@ -6,7 +6,9 @@ type Fault<Cause> = { cause: Cause; since: string };
 
 export type DiskFault = Fault<'DISK_FULL'>;
 
-export type NetworkFault = Fault<'DATA_PATH_BLOCKED' | 'GOSSIP_BROKEN' | 'PATH_MTU_LOW'>;
+export type NetworkFault = Fault<
+  'DATA_PATH_BLOCKED' | 'GOSSIP_BROKEN' | 'PATH_MTU_LOW' | 'SOURCE_ADDRESS_MISMATCH'
+>;
 
 /** A task that a node has rejected. `createdAt` is by the managers' clock. */
 export type RejectedTask = { serviceId: string; image: string | null; error: string; createdAt: string };

@@ -31,6 +31,8 @@ export const healthCauses = {
   DATA_PATH_BLOCKED: 'the traffic of overlay networks between it and other nodes is blocked',
   GOSSIP_BROKEN: 'its engine does not learn from other nodes where their tasks are',
   PATH_MTU_LOW: 'large packets of overlay networks are lost between it and other nodes',
+  SOURCE_ADDRESS_MISMATCH:
+    'overlay traffic between it and other nodes is dropped, because its source address is wrong',
   TASKS_REJECTED: 'it keeps rejecting tasks',
   DISK_FULL: 'the disk of its engine is full',
   LEFT_SWARM: 'its engine left the swarm',

@@ -168,6 +168,7 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
     case 'DATA_PATH_BLOCKED':
     case 'GOSSIP_BROKEN':
     case 'PATH_MTU_LOW':
+    case 'SOURCE_ADDRESS_MISMATCH':
       return { next: testPortsStep(member) };
     case 'TASKS_REJECTED':
       return { next: viewStep(`See why the tasks of ${name} fail`, skep.listNodeTasks(node.id)) };

@@ -21,6 +21,7 @@ import { predictNode } from './future-node.ts';
 import { selectHostWarnings, storeBlockedPaths } from './join-findings.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
 import { yieldToOtherRequests } from './join-requests.ts';
+import { checkSourceAddresses } from './join-source-addresses.ts';
 import { waitForJoinedNode } from './observe-join.ts';
 import { correctJoinEntry, recordJoinSettings } from './record-join.ts';
 import type { JoinContext } from './send-join.ts';
@@ -273,6 +274,7 @@ export const joinByInstallCommand = async (
       role: plan.role,
       availability: isHeld ? 'DRAIN' : availability,
     });
+    await checkSourceAddresses(deps, run, plan.cluster, requested);
   } catch (error) {
     const nodeId = hosts.find(hostId)?.report?.swarm?.nodeId;
     const isOwn = nodeId && clusters.find(plan.cluster)?.nodes.get(nodeId)?.hostId === hostId;

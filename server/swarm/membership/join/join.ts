@@ -16,6 +16,7 @@ import { storeBlockedPaths } from './join-findings.ts';
 import type { PlannedHost } from './join-plan.ts';
 import { findMemberNodeId, isInstallLine, joinInputSchema } from './join-plan.ts';
 import { endJoinDrain, restoreRequests } from './join-requests.ts';
+import { checkSourceAddresses } from './join-source-addresses.ts';
 import { waitForJoinedNode } from './observe-join.ts';
 import { correctJoinEntry, recordJoinSettings } from './record-join.ts';
 import { repeatJoin, sortPromotions } from './repeated-join.ts';
@@ -105,6 +106,7 @@ const joinNewNode = async (
     if (labels.length > 0) await endJoinDrain(deps, run, clusterId, nodeId, availability);
     if (plan.availability === null) await restoreRequests(deps, clusterId, nodeId, requested.keptRequests);
     recordJoinSettings(run, nodeId, { labels: toLabelMap(allLabels), role, availability });
+    await checkSourceAddresses(deps, run, clusterId, requested);
   } catch (error) {
     if (labels.length > 0 && error instanceof Failure) await correctJoinEntry(deps, clusterId, nodeId);
     throw error;

@@ -132,6 +132,33 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
     await swarm.problems.waitForNone();
   });
 
+  it('impairs a healthy node whose route gets another source address, until the route is repaired', async () => {
+    const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(swarm.getAddress);
+    swarm.overlay.routes.add({ from: swarm.getAddress('n2'), source: '192.0.2.44' });
+    await waitForCauses({ n2: 'SOURCE_ADDRESS_MISMATCH' });
+    await until(
+      async () => {
+        expect(await swarm.problems.list()).toMatchObject([
+          {
+            kind: 'SOURCE_ADDRESS_MISMATCH',
+            severity: 'ERROR',
+            what: 'overlay networks of test lose the traffic of n2',
+            cause: `n2 advertises ${n2}, but its packets to n1, n3 come from 192.0.2.44 and are dropped`,
+            nextStep: {
+              command: `for peer in ${n1} ${n3}; do ip route replace $(ip -o route get $peer | sed 's/ src .*//') src ${n2}; done`,
+            },
+          },
+        ]);
+        return true;
+      },
+      'the problem names both addresses',
+      60_000,
+    );
+    swarm.overlay.routes.clear();
+    await waitForCauses({});
+    await swarm.problems.waitForNone();
+  });
+
   it('names all ports if gossip is blocked too, and what remains after half a repair', async () => {
     const { problems } = swarm;
     const reopenGossip = swarm.drop({ to: 'n2', port: 7_946 });
