@@ -12,7 +12,6 @@ const [ref] = process.argv.slice(2);
 
 const client = new Client({
   url: SKEP_URL,
-  preferGetMethod: false,
   fetchOptions: { headers: { authorization: `Bearer ${SKEP_KEY}` } },
   exchanges: [
     cacheExchange(createGraphcacheConfig()),

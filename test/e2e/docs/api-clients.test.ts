@@ -25,7 +25,8 @@ it('lists the versions of the clients that the tests run', () => {
   ];
   const readVersion = (name: string): string =>
     JSON.parse(read(`node_modules/${name}/package.json`)).version.replace(/\.\d+$/, '');
-  expect(listed).toEqual(Object.fromEntries(names.map((name) => [name, readVersion(name)])));
+  const gql = /'gql=([\d.]+)'/.exec(read('test/e2e/docs/python-gql.long.test.ts'))?.[1];
+  expect(listed).toEqual({ ...Object.fromEntries(names.map((name) => [name, readVersion(name)])), gql });
 });
 
 it('lists the root fields that fail as a whole', async () => {

@@ -47,9 +47,9 @@ it('currentService follows the service until it is removed', async () => {
 });
 
 it('currentOperation has the state and the maintenance that a query returns', async () => {
-  const nodes = [at(system.members, 1).host.hostname];
-  const { id } = await perform('rollMaintenance', { cluster, nodes, proceed: 'NONE' });
-  const fields = 'id state maintenance { nodes { name } }';
+  const { node } = await system.graphql(`{ node(ref: "${at(system.members, 1).host.hostname}") { id } }`);
+  const { id } = await perform('rollMaintenance', { cluster, nodes: [node.id], proceed: 'NONE' });
+  const fields = 'id state maintenance { nodes { nodeId } }';
   const operation = await until(async () => {
     const { operation } = await system.graphql(`{ operation(id: "${id}") { ${fields} } }`);
     return operation.state === 'SUCCEEDED' && operation;
@@ -57,7 +57,7 @@ it('currentOperation has the state and the maintenance that a query returns', as
   const events = replay('operationChanged', `operation { id state } currentOperation { ${fields} }`);
   const first = await events.next((event) => event.operation.id === id, 'its first event');
   expect(first.operation.state).not.toBe('SUCCEEDED');
-  expect(first.currentOperation).toEqual({ ...operation, maintenance: { nodes: [{ name: nodes[0] }] } });
+  expect(first.currentOperation).toEqual({ ...operation, maintenance: { nodes: [{ nodeId: node.id }] } });
 });
 
 it('currentProblem is null once the problem is over', async () => {
