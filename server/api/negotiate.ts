@@ -26,7 +26,7 @@ export const acceptsEncoding = (header: string | undefined, encoding: string): b
 const jsonTypes: readonly string[] = ['application/json', 'application/graphql-response+json'];
 export const eventStreamType = 'text/event-stream';
 
-export type ResponseFormat = {
+type ResponseFormat = {
   /** The media type of a single result. */
   mediaType: string;
   isJson: boolean;

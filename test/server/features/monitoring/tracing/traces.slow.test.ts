@@ -205,6 +205,15 @@ describe(`traces (${enginesLabel})`, () => {
     expect(roots.filter(({ name }) => !/^(query|mutation) \w+$/.test(name))).toEqual([]);
   });
 
+  it('contain nothing from the URL of a GET but the name of its field', async () => {
+    const { traceId, spanId, traceparent } = begin();
+    const search = new URLSearchParams({ query: `{ __typename node(ref: "${secretValue}") { id } }` });
+    const headers = { authorization: `Bearer ${system.server.adminKey}`, traceparent };
+    await (await fetch(`${system.server.url}?${search}`, { headers })).text();
+    expect((await spansOf(traceId, spanId)).map(({ name }) => name)).toEqual(['query node']);
+    expect(receiver.text()).not.toContain(secretValue);
+  });
+
   it('contain no argument, reason or secret', async () => {
     const value = Buffer.from(secretValue).toString('base64');
     const { traceId, spanId, traceparent } = begin();
