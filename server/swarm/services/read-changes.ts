@@ -31,6 +31,8 @@ const toKnownMarks = (
 
 /** The limit for one engine call. 1,000 tasks are 1 MB. */
 const maxTasks = 1_000;
+/** The ids are part of the URL, which a proxy in front of the engine may limit to 8 kB. */
+const maxServices = 200;
 
 export const createReadChanges = ({
   state,
@@ -52,7 +54,7 @@ export const createReadChanges = ({
     return marks;
   };
 
-  /** Splits the services into batches, so that no response is large. */
+  /** Splits the services into batches, so that neither a request nor a response is large. */
   const splitIntoBatches = (clusterId: string, services: readonly string[]): string[][] => {
     const groups: string[][] = [];
     let tasks = maxTasks;
@@ -62,7 +64,7 @@ export const createReadChanges = ({
         state.tasks(clusterId, id).length,
         state.service(clusterId, id)?.desiredTasks ?? 0,
       );
-      if (tasks + taskCount > maxTasks) {
+      if (tasks + taskCount > maxTasks || groups.at(-1)?.length === maxServices) {
         groups.push([]);
         tasks = 0;
       }

@@ -18,7 +18,7 @@ import { isHome, isLocal } from '../../../swarm/services/data/locate-data.ts';
 import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
 import type { UnpinnedDeps } from '../../../swarm/services/data/pins/unpinned.ts';
 import { locateCachedData } from '../../../swarm/services/data/service-data.ts';
-import type { SwarmState } from '../../../swarm/services/state.ts';
+import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
 import type { OldTaskReader } from '../../../swarm/tasks/old-tasks.ts';
 import type { VersionStore } from '../../../swarm/versions/store.ts';
@@ -263,8 +263,11 @@ export const createFindingCollector = (
         ...detectUnappliedPorts(cluster, state),
       );
       const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
+      // A replicated service always has tasks, so an empty list that is not confirmed only shows that a read failed.
+      const isRead = ({ id, mode }: CachedService): boolean =>
+        mode !== 'REPLICATED' || state.tasks(cluster.id, id).length > 0 || state.knowsTasks(cluster.id, id);
       const serviceFindings = await detectServiceProblems(
-        state.services(cluster.id),
+        state.services(cluster.id).filter(isRead),
         (id) => state.tasks(cluster.id, id),
         context,
       );
