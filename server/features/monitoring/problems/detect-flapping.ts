@@ -1,10 +1,12 @@
 // Detects a node that keeps dropping out. The warning has the id of the node's other problems, so all its short
 // outages are one problem and one notification.
+import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { mutationStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
+import { findEngineFault } from '../../../swarm/clusters/health/host-faults.ts';
 import { parseSwarmSettings } from '../../../swarm/clusters/settings.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
 import { type DetectedProblem, getProblemId, type Problem } from './problem.ts';
@@ -30,12 +32,12 @@ const recordState = (
   before: NodeHistory | undefined,
   { status: { state } }: ObservedNode,
   bootId: string | null,
-  isPlanned: boolean,
+  isExplained: boolean,
   now: Date,
 ): NodeHistory => {
   const { hasRecovered = false, absentSince = null, outages = null } = before ?? {};
   const recent = outages && now.getTime() - outages.lastAt.getTime() < resetMinutes * 60_000 ? outages : null;
-  const isNewOutage = state === 'DOWN' && hasRecovered && !isPlanned;
+  const isNewOutage = state === 'DOWN' && hasRecovered && !isExplained;
   const counted = isNewOutage
     ? { rebootCount: 0, firstAt: now, ...recent, count: (recent?.count ?? 0) + 1, lastAt: now }
     : recent;
@@ -50,9 +52,28 @@ const recordState = (
   };
 };
 
+/**
+ * A promoted node that the managers cannot connect to restarts until its port is open, and its host's problem says so.
+ * Its engine shows the error only part of the time.
+ */
+const hasBlockedPromotion = ({ role, managerStatus }: ObservedNode, host: Host | null): boolean =>
+  (role === 'MANAGER' && !managerStatus) ||
+  (host !== null && findEngineFault(host) === 'MANAGER_PORT_BLOCKED');
+
+/** In a tie the restarts win, because they are the more serious reason. */
+const isMostlyRebooted = ({ count, rebootCount }: Outages): boolean => 2 * rebootCount >= count;
+
+const describeOutages = (outages: Outages): string => {
+  const { count, rebootCount } = outages;
+  if (rebootCount === 0) return `it missed its heartbeats and was Down ${count} times`;
+  const restarts = `its machine restarted ${rebootCount === 1 ? 'once' : `${rebootCount} times`}`;
+  const stalls = `it missed its heartbeats ${count - rebootCount} times`;
+  return `${isMostlyRebooted(outages) ? restarts : `${stalls}, and ${restarts}`}. It was Down ${count} times`;
+};
+
 /** A longer heartbeat period helps against short stalls, but not against restarts. */
-const suggestFix = (cluster: Cluster, hostname: string, { rebootCount }: Outages): NextStep => {
-  if (rebootCount > 0)
+const suggestFix = (cluster: Cluster, hostname: string, outages: Outages): NextStep => {
+  if (isMostlyRebooted(outages))
     return nextStep(
       `Check its power and its automatic updates. On ${hostname}, read the end of the log before the last restart`,
       'journalctl --boot -1 --lines 50',
@@ -74,10 +95,6 @@ const suggestFix = (cluster: Cluster, hostname: string, { rebootCount }: Outages
 
 const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Outages): DetectedProblem => {
   const { count, rebootCount } = outages;
-  const reason =
-    rebootCount > 0
-      ? `its machine restarted ${rebootCount === 1 ? 'once' : `${rebootCount} times`}. It`
-      : 'it missed its heartbeats and';
   return {
     topic: 'node',
     kind: 'NODE_FLAPPING',
@@ -88,7 +105,7 @@ const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Ou
     since: outages.firstAt,
     outageCount: count,
     ...(rebootCount > 0 && { rebootCount }),
-    cause: `${reason} was Down ${count} times, and Docker replaces its tasks each time. This warning ends ${resetMinutes} minutes after the last time`,
+    cause: `${describeOutages(outages)}, and Docker replaces its tasks each time. This warning ends ${resetMinutes} minutes after the last time`,
     next: suggestFix(cluster, hostname, outages),
     graceMs: 0,
   };
@@ -145,8 +162,15 @@ export const createFlappingDetector = (
           hasPlannedOutage ||
           inMaintenance.has(node.id) ||
           (node.availability === 'DRAIN' && !node.managerStatus);
-        const bootId = hosts.findByMember(node.id)?.report?.bootId || null;
-        const history = recordState(previous.get(node.id), node, bootId, isPlanned, now);
+        const host = hosts.findByMember(node.id);
+        const isExplained = isPlanned || hasBlockedPromotion(node, host);
+        const history = recordState(
+          previous.get(node.id),
+          node,
+          host?.report?.bootId || null,
+          isExplained,
+          now,
+        );
         histories.set(node.id, history);
         const { outages, absentSince } = history;
         if (!outages || outages.count < minOutages) continue;
