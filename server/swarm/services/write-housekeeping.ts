@@ -11,6 +11,7 @@ import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/ac
 import { type AccessRequest, markExempt } from '../clusters/object-rules/host-access.ts';
 import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { classifyStoredSpec } from './approved-access.ts';
+import { markOwnWrite } from './data/pins/outside-spec.ts';
 import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
 import { requeueWaitingTasks } from './requeue-waiting-tasks.ts';
@@ -43,6 +44,7 @@ export const writeSpec = async (
   const { service } = read;
   // The write overwrites Docker's PreviousSpec, so a rollback needs Skep's own copy.
   await saveBeforeWrite(deps, run, clusterId, read);
+  await markOwnWrite(deps, clusterId, service);
   const { findings } = request;
   const { allowances } = checkManagerAccess(deps, clusterId, () => true, request);
   await changeThroughManager(deps, run, clusterId, {

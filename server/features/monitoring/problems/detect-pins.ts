@@ -205,7 +205,8 @@ const diagnoseOutsideSpec = (
   if (!outsideSpec || outsideSpec.serviceVersion === 0) return null;
   // A deployment with docker replaces the labels, so the label of the limit shows that there has been none since the pin.
   const isUndeployed = getStackName(service) !== null && hasOneReplicaPin(toPinSpec(service));
-  if (outsideSpec.serviceVersion !== service.version && !isUndeployed) return null;
+  if (outsideSpec.serviceVersion !== service.version && !outsideSpec.hasOwnWrites && !isUndeployed)
+    return null;
   const risk =
     tie === undefined
       ? 'Docker drops a pin in the same write that replaces the task, which can then start without its data'

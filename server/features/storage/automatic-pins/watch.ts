@@ -8,6 +8,7 @@ import type { Platform } from '../../../platform/platform.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { isHomeRecord } from '../../../swarm/services/data/locate-data.ts';
+import { confirmOwnWrites } from '../../../swarm/services/data/pins/outside-spec.ts';
 import { mayNeedPin } from '../../../swarm/services/data/pins/unpinned.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import type { Stop } from '../../deps.ts';
@@ -79,6 +80,10 @@ export const startAutomaticPins = (deps: AutomaticPinDeps & Pick<Platform, 'log'
     for (const { serviceName, tie } of pins.list(clusterId)) {
       const service = tie === undefined ? undefined : services.get(serviceName);
       if (service) await recordChangedTie(deps, cluster, service);
+    }
+    for (const { serviceName, outsideSpec } of pins.list(clusterId)) {
+      const service = outsideSpec?.hasOwnWrites && services.get(serviceName);
+      if (service) await confirmOwnWrites(deps, service, () => deps.operations().listOpen());
     }
     const names = new Set([
       ...pins.list(clusterId).map(({ serviceName }) => serviceName),

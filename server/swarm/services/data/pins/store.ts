@@ -12,8 +12,9 @@ type PinDetails = {
   /**
    * Set if a tool other than Skep deploys the service, so that its file may name the label. While the service has
    * `serviceVersion`, the last change of its spec was Skep's pin, so the file is known to lack the constraint.
+   * With `hasOwnWrites`, that also holds for the later versions that Skep is writing (outside-spec.ts).
    */
-  outsideSpec?: { serviceVersion: number; hasDroppedPin: boolean } | undefined;
+  outsideSpec?: { serviceVersion: number; hasDroppedPin: boolean; hasOwnWrites?: true } | undefined;
   /** When the protection last put back a label that had vanished, in ISO 8601. */
   labelRestoredAt?: string | undefined;
 };
