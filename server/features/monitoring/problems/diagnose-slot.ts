@@ -3,7 +3,12 @@
 
 import { wasRejectedByHold } from '../../../swarm/services/data/pins/hold-rejections.ts';
 import { getRestartDelayMs } from '../../../swarm/services/kinds/service-kind.ts';
-import { hasExitedForGood, hasFailed, isPaused } from '../../../swarm/services/rollout/rollout-status.ts';
+import {
+  hasCrashed,
+  hasExitedForGood,
+  hasFailed,
+  isPaused,
+} from '../../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import { getLifetimeMs, isDelayed, type Task } from '../../../swarm/tasks/tasks.ts';
 import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-restart-loops.ts';
@@ -81,9 +86,18 @@ const isRestartGivenUp = ({ service, newest, running, now }: Slot): boolean =>
   !isDelayed(newest) &&
   getStateAgeMs(newest, now) > replacementDelayMs;
 
-/** Prefers the last failure, because a task that waits for its restart does not show the cause. */
-const selectRepresentative = ({ service, newest, failures, loop }: Slot): Task =>
-  hasExitedForGood(service, newest) ? newest : (loop?.lastEnded ?? failures[0] ?? newest);
+/**
+ * Prefers the last failure, because a task that waits for its restart does not show the cause. That a node no longer
+ * fitted is an exception unless it keeps happening: the successor shows whether any node fits now.
+ */
+const selectRepresentative = (slot: Slot): Task => {
+  const { service, newest, failures, loop } = slot;
+  const [lastFailure] = failures;
+  if (hasExitedForGood(service, newest)) return newest;
+  return (
+    loop?.lastEnded ?? (lastFailure && (hasCrashed(lastFailure) || isCrashing(slot)) ? lastFailure : newest)
+  );
+};
 
 const classifySlot = (slot: Slot, representative: Task): ProblemKind => {
   if (representative.endedByOomKill) return 'OUT_OF_MEMORY';
