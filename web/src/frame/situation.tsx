@@ -48,7 +48,8 @@ const useSituationQuery = (): LiveQueryResult<SituationData> => {
   const whole = useLiveQuery(
     SituationDocument,
     {},
-    { topics: ['cluster', 'node', 'problem'], pause: !hasClusters },
+    // The symptoms of a problem change without an event.
+    { topics: ['cluster', 'node', 'problem'], pollSeconds: 15, pause: !hasClusters },
   );
   // Grants for stacks receive no events about clusters.
   const all = useLiveQuery(

@@ -14,6 +14,9 @@ import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
 type Deps = { hosts: Pick<Hosts, 'findByMember'>; state: Pick<SwarmState, 'service' | 'tasks'> };
 
+/** A fault is dated by its confirmation, which waits for repeated failures or for pulls that time out. */
+const maxConfirmationMs = 600_000;
+
 export const detectRejections = (
   { hosts, state }: Deps,
   cluster: Cluster,
@@ -35,6 +38,7 @@ export const detectRejections = (
       subject: { kind: 'NODE', id, name: hostname },
       what: `${hostname} rejects tasks${names.length > 0 ? ` of ${formatNames(names.sort(), 3)}` : ''}`,
       since: new Date(faults.tasks.since),
+      earliestOnset: new Date(Date.parse(faults.tasks.since) - maxConfirmationMs),
       cause: reason,
       next,
       ...(isActive && {

@@ -135,7 +135,14 @@ export const addSyncFindings = (
     const details = findDetails(deps, source, operation, others);
     if (!details) return [];
     const subject = { kind: 'STACK', id, name: stack } as const;
-    const finding: DetectedProblem = { ...details, kind: 'SYNC_FAILED', clusterId, stack, subject };
+    const finding: DetectedProblem = {
+      ...details,
+      kind: 'SYNC_FAILED',
+      clusterId,
+      stack,
+      subject,
+      ...(operation && { earliestOnset: operation.startedAt }),
+    };
     for (const service of listSuspects(source, operation))
       causes.set(`${clusterId} ${service}`, getProblemId(finding));
     return [finding];

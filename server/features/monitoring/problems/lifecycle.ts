@@ -25,12 +25,17 @@ type TrackOptions = {
   isUnobservable: (problem: Problem) => boolean;
 };
 
+/** After a planned stop, a waiting task has this long to get its node, before its own grace period applies. */
+const schedulingGraceMs = 10_000;
+
 export const createProblemTracker = () => {
   const firstObservedAt = new Map<string, Date>();
   /** Since when each finding with `ownGraceMs` has had its kind. */
   let kindObservedMs = new Map<string, number>();
   /** When each problem stops being covered. It is infinite while the covering problem lasts. */
   const coveredUntil = new Map<string, number>();
+  /** When the planned stop of each service ended, while its tasks are starting again. */
+  let resumedAtMs = new Map<string, number>();
 
   return async (
     findings: readonly LinkedFinding[],
@@ -38,16 +43,33 @@ export const createProblemTracker = () => {
   ): Promise<TrackedProblems> => {
     const found = new Map<string, Problem>();
     const observedIds = new Set<string>();
-    const covers: { id: string; by: string; graceMs: number }[] = [];
+    const covers: { id: string; by: string | null; graceMs: number }[] = [];
     const pending: Problem[] = [];
     const transientIds = new Set<string>();
     let nextMs = Number.POSITIVE_INFINITY;
     const previousKindObservedMs = kindObservedMs;
     kindObservedMs = new Map();
-    await mapInSlices(findings, ({ graceMs, ownGraceMs, topic, since, coveredBy, ...finding }) => {
-      const id = getProblemId({ topic, ...finding });
+    const previousResumedAtMs = resumedAtMs;
+    resumedAtMs = new Map();
+
+    /** A planned stop stays a warning until its new tasks fail or are late. */
+    const isResuming = (id: string, { kind, isPlanned, since, graceMs }: LinkedFinding): boolean => {
+      const atMs = open.get(id)?.isPlanned ? now.getTime() : previousResumedAtMs.get(id);
+      if (kind !== 'TASKS_MISSING' || isPlanned || atMs === undefined || !since) return false;
+      const hasFailedSince = graceMs === 0 && since.getTime() > atMs;
+      const remainingMs = Math.max(atMs + schedulingGraceMs, since.getTime() + graceMs) - now.getTime();
+      if (hasFailedSince || remainingMs <= 0) return false;
+      resumedAtMs.set(id, atMs);
+      nextMs = Math.min(nextMs, remainingMs);
+      return true;
+    };
+
+    await mapInSlices(findings, (linked) => {
+      const { graceMs, ownGraceMs, topic: _, since, coveredBy, ...finding } = linked;
+      const id = getProblemId(linked);
       observedIds.add(id);
-      if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
+      if (coveredBy !== undefined) covers.push({ id, by: coveredBy, graceMs });
+      if (isResuming(id, linked)) finding.severity = 'WARNING';
       const before = open.get(id);
       // One long outage of a flapping node has its own start.
       const startsAnew = before && (before.kind === 'NODE_FLAPPING') !== (finding.kind === 'NODE_FLAPPING');
@@ -84,16 +106,18 @@ export const createProblemTracker = () => {
     // because an agent reports its engine later than the managers notice it.
     for (const { id, by, graceMs } of covers) {
       const problem = found.get(id);
-      const untilMs = found.has(by)
-        ? Number.POSITIVE_INFINITY
-        : Math.min(coveredUntil.get(id) ?? 0, now.getTime() + graceMs);
+      const untilMs =
+        by !== null && found.has(by)
+          ? Number.POSITIVE_INFINITY
+          : Math.min(coveredUntil.get(id) ?? 0, now.getTime() + graceMs);
       coveredUntil.set(id, untilMs);
       if (untilMs <= now.getTime()) continue;
       if (problem) found.set(id, { ...problem, isCovered: true });
       nextMs = Math.min(nextMs, untilMs - now.getTime());
     }
-    for (const id of coveredUntil.keys()) if (!found.has(id)) coveredUntil.delete(id);
-    const coveredBy = new Map(covers.map(({ id, by }) => [id, by]));
+    // A finding that is still in its own grace period keeps its cover, or it would be listed just as its node returns.
+    for (const id of coveredUntil.keys()) if (!found.has(id) && !observedIds.has(id)) coveredUntil.delete(id);
+    const coveredBy = new Map(covers.flatMap(({ id, by }) => (by === null ? [] : [[id, by] as const])));
     return { problems: found, pending, coveredBy, transientIds, nextMs };
   };
 };

@@ -3,7 +3,8 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { listActivatedNodeIds } from '../../../platform/next-step.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
-import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import { type Cluster, maxElectionMs } from '../../../swarm/clusters/cluster.ts';
+import { getDetectionMs } from '../../../swarm/clusters/health/health-delays.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
@@ -12,11 +13,14 @@ import {
   findHostAccessPermission,
   type HostAccessSources,
 } from '../../../swarm/services/host-access-permission.ts';
+import type { Service } from '../../../swarm/services/swarm-service.ts';
+import { getRequiredLabel, matchesConstraint } from '../../../swarm/tasks/constraints.ts';
+import type { Onsets } from './onsets.ts';
 import { explainPinnedStop, suggestContinuing, suggestWaiting } from './planned-stops.ts';
-import { type DetectedProblem, getProblemId, type ProblemKind } from './problem.ts';
+import { type DetectedProblem, getTopicProblemId, type ProblemKind } from './problem.ts';
 import { toStackExplanation } from './stack-view.ts';
 
-export type LinkedFinding = Omit<DetectedProblem, 'unavailableNodeIds'>;
+export type LinkedFinding = Omit<DetectedProblem, 'unavailableNodeIds' | 'earliestOnset'>;
 
 type LinkDeps = HostAccessSources & {
   clusters: Pick<Clusters, 'find' | 'list'>;
@@ -40,10 +44,20 @@ const waitingKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'UPDATE
 
 const listManagers = ({ nodes }: Cluster) => [...nodes.values()].filter(({ managerStatus }) => managerStatus);
 
+/** A node that lacks a label of the service would not run it if it were back. */
+const lacksLabel = ({ nodes }: Cluster, nodeId: string, service: Service | null): boolean => {
+  const node = nodes.get(nodeId);
+  const constraints = service?.constraints ?? [];
+  return (
+    node !== undefined && constraints.some((text) => getRequiredLabel(text) && !matchesConstraint(text, node))
+  );
+};
+
 /** Returns the nodes whose absence explains the finding. */
 const listAbsentNodeIds = (
   finding: DetectedProblem,
   cluster: Cluster,
+  service: Service | null,
   { hosts }: LinkDeps,
 ): readonly string[] => {
   const { kind, severity, subject } = finding;
@@ -53,29 +67,39 @@ const listAbsentNodeIds = (
     return listManagers(cluster)
       .filter(({ managerStatus }) => managerStatus?.reachability !== 'REACHABLE')
       .map(({ id }) => id);
-  return finding.unavailableNodeIds ?? (waitingKinds.has(kind) ? listActivatedNodeIds(finding.next) : []);
+  const nodeIds =
+    finding.unavailableNodeIds ?? (waitingKinds.has(kind) ? listActivatedNodeIds(finding.next) : []);
+  return nodeIds.filter((id) => !lacksLabel(cluster, id, service));
 };
 
 /** Whether no agent of a cluster is connected, as when its site has lost power or its connection. */
 const isCutOff = ({ nodes }: Cluster, { hosts }: LinkDeps): boolean =>
   ![...nodes.keys()].some((id) => hosts.findByMember(id)?.status === 'CONNECTED');
 
-const findCause = (
-  { kind, subject }: DetectedProblem,
+/** Returns the ids of the problems that would explain the finding, whenever they began. */
+const listAbsenceCauseIds = (
+  { kind }: DetectedProblem,
   cluster: Cluster,
   nodeIds: readonly string[],
   cutOffIds: ReadonlySet<string>,
-): string | undefined => {
-  if (!absenceKinds.has(kind)) {
-    const id = nodeIds.find((nodeId) => cluster.nodes.get(nodeId)?.status.state === 'DOWN');
-    return id && getProblemId({ topic: 'node', kind, subject: { ...subject, id } });
-  }
+): string[] => {
+  if (!absenceKinds.has(kind))
+    return nodeIds
+      .filter((id) => cluster.nodes.get(id)?.status.state === 'DOWN')
+      .map((id) => getTopicProblemId('node', id));
   // Without a quorum no node is reported as Down, so the cluster's problem stands for its missing managers.
   const isManager = nodeIds.some((id) => cluster.nodes.get(id)?.managerStatus);
   return cluster.readError && (isManager || cutOffIds.has(cluster.id))
-    ? getProblemId({ topic: 'cluster', kind, subject: { ...subject, id: cluster.id } })
-    : undefined;
+    ? [getTopicProblemId('cluster', cluster.id)]
+    : [];
 };
+
+/** Tasks end and agents fall silent before the managers miss a node, which they can only do after an election. */
+const getMaxLeadMs = (cluster: Cluster): number => getDetectionMs(cluster) + maxElectionMs;
+
+/** A rolling maintenance reaches a node long after its own start. */
+const getWorkStartMs = ({ steps, startedAt }: Operation, nodeId: string): number =>
+  new Date(steps.find(({ target }) => target === nodeId)?.startedAt ?? startedAt).getTime();
 
 const listDownHostnames = ({ nodes }: Cluster, nodeIds: readonly string[]): string[] =>
   nodeIds.flatMap((id) => {
@@ -83,10 +107,14 @@ const listDownHostnames = ({ nodes }: Cluster, nodeIds: readonly string[]): stri
     return node?.status.state === 'DOWN' ? [node.hostname] : [];
   });
 
-/** Sets `stack`, `stackExplanation`, `causedBy` and `isPlanned` where they apply. A planned stop is no error. */
+/**
+ * Sets `stack`, `stackExplanation`, `causedBy` and `isPlanned` where they apply. A planned stop is no error. Neither
+ * another problem nor a maintenance explains what began before it.
+ */
 export const linkCauses = (
   findings: readonly DetectedProblem[],
   operations: readonly Operation[],
+  onsets: Onsets,
   deps: LinkDeps,
 ): Promise<LinkedFinding[]> => {
   const inMaintenance = mapNodesInMaintenance(operations);
@@ -96,21 +124,39 @@ export const linkCauses = (
       .flatMap((cluster) => (cluster.readError && isCutOff(cluster, deps) ? [cluster.id] : [])),
   );
   return mapInSlices(findings, (finding) => {
-    const { unavailableNodeIds: _, destinationNodeIds, stackExplanation, alternative, ...rest } = finding;
+    const { unavailableNodeIds: _, earliestOnset: __, causedBy: detectedCauseId, ...withoutLinks } = finding;
+    const { destinationNodeIds, stackExplanation, alternative, ...rest } = withoutLinks;
     const { kind, clusterId, subject, next } = finding;
     const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
-    if (!cluster) return { ...rest, ...(alternative && { alternative }) };
+    if (!cluster)
+      return {
+        ...rest,
+        ...(detectedCauseId && { causedBy: detectedCauseId }),
+        ...(alternative && { alternative }),
+      };
     const service = subject.kind === 'SERVICE' ? deps.state.service(cluster.id, subject.id) : null;
     const stack = service ? getStackName(service) : finding.stack;
-    const nodeIds = listAbsentNodeIds(finding, cluster, deps);
+    const nodeIds = listAbsentNodeIds(finding, cluster, service, deps);
     const unplannedIds = nodeIds.filter((id) => !inMaintenance.has(id));
-    const causedBy =
-      finding.causedBy ??
-      findCause(finding, cluster, unplannedIds.length > 0 ? unplannedIds : nodeIds, cutOffIds);
+    const canExplain = (onsetMs: number | null): boolean =>
+      onsetMs !== null && !onsets.precedes(finding, onsetMs, getMaxLeadMs(cluster));
+    const causedBy = [
+      ...(detectedCauseId ? [detectedCauseId] : []),
+      ...listAbsenceCauseIds(finding, cluster, unplannedIds.length > 0 ? unplannedIds : nodeIds, cutOffIds),
+    ].find((id) => canExplain(onsets.findOnsetMs(id)));
+    const wentDownEarlier = (id: string): boolean =>
+      canExplain(onsets.findOnsetMs(getTopicProblemId('node', id)) ?? 0);
+    // The problem of a node that is already down is planned as soon as an operation takes care of that node.
+    const isStoppedByWork = (id: string): boolean => {
+      const operation = inMaintenance.get(id);
+      return operation !== undefined && (!service || canExplain(getWorkStartMs(operation, id)));
+    };
     // A single node restarts with its tasks.
     const isOutageSymptom = quorumKinds.has(kind) || (cluster.nodes.size === 1 && waitingKinds.has(kind));
-    const outageId = isOutageSymptom ? findOutageManagerId(cluster, inMaintenance) : undefined;
-    const isPlanned = (nodeIds.length > 0 && unplannedIds.length === 0) || outageId !== undefined;
+    const managerId = isOutageSymptom ? findOutageManagerId(cluster, inMaintenance) : undefined;
+    const outageId = managerId !== undefined && isStoppedByWork(managerId) ? managerId : undefined;
+    const isPlanned = (nodeIds.length > 0 && nodeIds.every(isStoppedByWork)) || outageId !== undefined;
+    if (causedBy || isPlanned) onsets.markExplained(finding);
     const activatedIds = next.mutation ? listActivatedNodeIds(next) : [];
     const awaitedId =
       outageId ??
@@ -134,7 +180,7 @@ export const linkCauses = (
         stack,
         stackExplanation: toStackExplanation(
           { ...(stackExplanation ?? finding), ...waiting },
-          listDownHostnames(cluster, nodeIds),
+          listDownHostnames(cluster, nodeIds.filter(wentDownEarlier)),
           (name) => findHostAccessPermission(deps, cluster.id, name),
         ),
       }),

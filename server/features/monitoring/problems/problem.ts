@@ -211,6 +211,8 @@ export type DetectedProblem = Omit<
   topic?: string;
   /** Null if unknown, in which case the time of the first observation is used. */
   since: Date | null;
+  /** For a condition that is recognized by its effects, the time from which it can have had them. */
+  earliestOnset?: Date;
   /** How long the condition must last to become a problem. */
   graceMs: number;
   /** How long the condition must last after another kind of its topic, whose grace period it otherwise inherits. */

@@ -7,6 +7,7 @@ import { findCommonStack } from '../../../platform/indexed-stack.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { mapInSlices, yieldToEventLoop } from '../../../platform/time-slices.ts';
 import type { Problem } from './problem.ts';
+import { createUpdateSelector } from './select-updates.ts';
 
 /** An outage can affect thousands of hosts at once, and one transaction for all would delay other callers. */
 const maxEventsPerWrite = 250;
@@ -39,17 +40,29 @@ export const loadPublishedProblems = async ({ read }: Database): Promise<Map<str
   );
 };
 
-/** @param initial the problems that are already published. */
+/**
+ * @param initial the problems that are already published.
+ * @returns a function that publishes a list, and returns the milliseconds until a change that it held back is due.
+ */
 export const createProblemPublisher = (
-  events: Platform['events'],
+  { events, clock }: Pick<Platform, 'events' | 'clock'>,
   initial: ReadonlyMap<string, Problem>,
-): ((problems: readonly Problem[]) => Promise<void>) => {
+): ((problems: readonly Problem[]) => Promise<number>) => {
   const published = new Map(initial);
+  const updates = createUpdateSelector();
   return async (problems) => {
+    const nowMs = clock.monotonicMs();
+    let nextMs = Number.POSITIVE_INFINITY;
     const current = new Map(problems.map((problem) => [problem.id, problem]));
     const compared = await mapInSlices(new Set([...published.keys(), ...current.keys()]), (id) => {
       const [old, problem] = [published.get(id) ?? null, current.get(id) ?? null];
+      if (!problem) updates.forget(id);
       if (!old || !problem) return [{ id, old, problem, changes: [] }];
+      const delayMs = updates.getDelayMs(old, problem, nowMs);
+      if (delayMs > 0) {
+        nextMs = Math.min(nextMs, delayMs);
+        return [];
+      }
       const differences = diffProblems(old, problem);
       const changes = differences.filter(
         ({ path }) => !/^(?:stackExplanation|followers)/.test(path) && path !== 'namesOutsideHost',
@@ -78,5 +91,6 @@ export const createProblemPublisher = (
         if (problem) published.set(id, problem);
         else published.delete(id);
     }
+    return nextMs;
   };
 };

@@ -10,6 +10,7 @@ import { createFindingCollector, type FindingSources } from './collect-findings.
 import { groupSymptoms } from './group-symptoms.ts';
 import { createProblemTracker } from './lifecycle.ts';
 import { linkCauses } from './link-causes.ts';
+import { createOnsetTracker } from './onsets.ts';
 import { compareProblems, type Problem } from './problem.ts';
 import { createProblemPublisher, loadPublishedProblems } from './publish.ts';
 import type { Silences } from './silences.ts';
@@ -30,13 +31,14 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     clock,
   });
   let open: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
-  const publishChanges = createProblemPublisher(events, open);
+  const publishChanges = createProblemPublisher({ events, clock }, open);
   let sorted: readonly Problem[] = [...open.values()].sort(compareProblems);
   let symptoms: ReadonlyMap<string, readonly Problem[]> = new Map();
   let transientIds: ReadonlySet<string> = new Set();
   const listeners: (() => void)[] = [];
   let listOpenOperations = (): readonly Operation[] => [];
   const collector = createFindingCollector(deps, loop.wake, sorted);
+  const trackOnsets = createOnsetTracker();
   const trackProblems = createProblemTracker();
   silences.onChange(loop.wake);
 
@@ -47,7 +49,9 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   const recompute = async (): Promise<number> => {
     const now = clock.now();
     const operations = listOpenOperations();
-    const linked = await linkCauses(await collector.collect(now, operations), operations, deps);
+    const detected = await collector.collect(now, operations);
+    const onsets = trackOnsets(detected, { open, now, startedAt });
+    const linked = await linkCauses(detected, operations, onsets, deps);
     const findings = await checkNextSteps(deps, linked);
     const isUnobservable = (problem: Problem): boolean => collector.isUnobservable(problem, now, startedAt);
     const tracked = await trackProblems(findings, { open, now, startedAt, isUnobservable });
@@ -60,8 +64,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     transientIds = tracked.transientIds;
     sorted = [...open.values()].filter(({ isCovered }) => !isCovered).sort(compareProblems);
     for (const listener of listeners) listener();
-    await publishChanges(sorted);
-    return Math.min(maxIntervalMs, tracked.nextMs);
+    return Math.min(maxIntervalMs, tracked.nextMs, await publishChanges(sorted));
   };
 
   const formatReplacements = (): string =>

@@ -14,7 +14,8 @@ import { toStackEvent, toVisibleEvent, toVisibleProblem } from './visible-proble
 
 const ProblemEvent = builder.objectRef<ChangeEvent & { of: Problem }>('ProblemEvent').implement({
   interfaces: [ChangeEventRef],
-  description: 'ADDED: a problem began. UPDATED: its text or severity changed. REMOVED: it is over.',
+  description:
+    'ADDED: a problem began. UPDATED: its severity, cause or step changed. REMOVED: it is over. No event is sent for a step that is only reworded, for the list of symptoms, or for a cause that keeps changing.',
   fields: (t) => ({
     problem: t.expose('of', { type: ProblemRef, description: 'The problem at that time.' }),
     currentProblem: t.field({
