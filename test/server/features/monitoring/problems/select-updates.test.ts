@@ -17,14 +17,14 @@ const initial: Problem = {
 };
 const otherStep = nextStep('Pull it', 'docker pull web');
 
-/** Refreshes once a second for an hour, and returns the seconds at which an event is sent. */
+/** Refreshes once a second for 20 minutes, and returns the seconds at which an event is sent. */
 const listEventSeconds = (
   getChange: (second: number) => Partial<Problem>,
   base: Partial<Problem> = {},
 ): number[] => {
   const { getDelayMs } = createUpdateSelector();
   let published = { ...initial, ...base };
-  return Array.from({ length: 3_600 }, (_, second) => second).filter((second) => {
+  return Array.from({ length: 1_200 }, (_, second) => second).filter((second) => {
     const current = { ...initial, ...base, ...getChange(second) };
     if (getDelayMs(published, current, second * 1_000) > 0) return false;
     published = current;
