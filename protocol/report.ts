@@ -67,6 +67,14 @@ const kernelSchema = z.object({
 /** A longer list is not reported, because every agent would send it whenever any node restarts. */
 export const maxGossipPeers = 100;
 
+/**
+ * - WORKING: the host has the node's address, and the engine listens for gossip.
+ * - MISSING: the host lacks the address, which is normal behind NAT.
+ * - NOT_LISTENING: the host has the address, but the engine has not opened the gossip port.
+ * - PENDING: the agent or the engine has just started, and one of these two faults has not lasted yet.
+ */
+const addressStateSchema = z.enum(['WORKING', 'MISSING', 'NOT_LISTENING', 'PENDING']);
+
 /** What a swarm member knows about its overlay networks. */
 const overlaySchema = z.object({
   /** The MTU of the interface that has the node's address. */
@@ -76,6 +84,8 @@ const overlaySchema = z.object({
    * Null if there are more than `maxGossipPeers`, and absent if they are unknown.
    */
   gossipPeers: z.optional(z.nullable(z.array(stringSchema).check(z.maxLength(maxGossipPeers)))),
+  /** Absent if the agent does not share the network of its engine, and from agents of earlier versions. */
+  addressState: z.optional(addressStateSchema),
 });
 
 /** Identifies one start of the engine. */
@@ -125,4 +135,5 @@ export type EngineStartReport = NonNullable<HostReport['engineStart']>;
 export type SwarmReport = NonNullable<HostReport['swarm']>;
 export type KernelReport = NonNullable<HostReport['kernel']>;
 export type OverlayReport = NonNullable<HostReport['overlay']>;
+export type AddressState = z.infer<typeof addressStateSchema>;
 export type HostAddress = HostReport['addresses'][number];

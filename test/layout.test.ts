@@ -71,6 +71,7 @@ const inRealTime = [
   'agent/leave/request-leave.ts',
   'agent/leave/watch-shutdown.ts',
   'agent/link/connection.ts',
+  'agent/link/local-address.ts',
   'agent/engine/engine-call.ts',
   'agent/engine/engine-trace.ts',
   'agent/engine/engine.ts',

@@ -20,6 +20,7 @@ import {
 import { maxSilentHeartbeats } from '../../protocol/timing.ts';
 import { parseJson } from '../../shared/json.ts';
 import { findProxy } from '../../shared/proxy.ts';
+import { watchLocalAddress } from './local-address.ts';
 import { loadTunnelAgent } from './tunnel.ts';
 
 const requestTimeoutMs = 20_000;
@@ -108,6 +109,7 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
   let rawSocket: Socket | undefined;
   let lastReceivedAt = monotonicMs();
   let heartbeatTimer: NodeJS.Timeout | undefined;
+  let stopAddressWatch: (() => void) | undefined;
   let closeError: ConnectionLostError | undefined;
   let lastRequestId = 0;
   let onPush: (message: ServerPush, size: number) => void = () => {};
@@ -123,6 +125,7 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
 
   const end = (error: ConnectionLostError): void => {
     clearInterval(heartbeatTimer);
+    stopAddressWatch?.();
     closeError ??= error;
     fail(closeError);
     for (const { onError } of pendingRequests.values()) onError(closeError);
@@ -155,6 +158,11 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
   });
   socket.once('upgrade', (response) => {
     rawSocket = response.socket;
+    stopAddressWatch = watchLocalAddress({
+      address: rawSocket.localAddress,
+      isWaiting: () => pendingRequests.size > 0,
+      onLost: () => end(new ConnectionLostError('this host has lost the address of the connection')),
+    });
   });
   socket.once('open', () => {
     socket.send(JSON.stringify({ hello }));

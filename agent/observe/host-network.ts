@@ -7,6 +7,7 @@ import { isIPv6 } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import { sendProbes } from '../commands/probe-send.ts';
+import { isGossipListening, sharesEngineNetwork } from './engine-network.ts';
 import { findInterface, readMtu } from './interface-mtu.ts';
 import {
   type ConnectionPorts,
@@ -21,6 +22,9 @@ export type Burst = CommandBodyOf<'SendDatagrams'>;
 export type HostNetwork = {
   /** Returns the MTU of the interface that has the address. */
   readMtu(address: string): number | undefined;
+  /** Whether the host has the address. Undefined if the agent cannot see the network of its engine. */
+  hasAddress(address: string): boolean | undefined;
+  isGossipListening(): boolean;
   /** Returns how many UDP datagrams have passed the firewall of the host that has the address. */
   countDatagrams(address: string): number | null;
   /** Rejects with the system's error. */
@@ -97,6 +101,8 @@ export const systemNetwork: HostNetwork = {
     const name = findInterface(address);
     return name === undefined ? undefined : readMtu(name);
   },
+  hasAddress: (address) => (sharesEngineNetwork() ? findInterface(address) !== undefined : undefined),
+  isGossipListening,
   countDatagrams,
   sendProbes,
   connectToPeer: async (request) =>

@@ -91,8 +91,8 @@ export function createHostObserver({
       const info = await readInfo(isRoutine);
       const versions = await getApiVersions(info);
       engineName = info.Name;
-      const overlay = observeOverlay(info.Swarm);
       const engineStart = observeEngineStart();
+      const overlay = observeOverlay(info.Swarm, engineStart?.streamId);
       return {
         ...host,
         hostname: hostname ?? engineName,

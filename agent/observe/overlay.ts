@@ -1,12 +1,16 @@
-// Observes what a swarm member knows about its overlay networks: its gossip peers and its MTU.
+// Observes what a swarm member knows about its overlay networks: its gossip peers, its MTU and its address.
 import { maxGossipPeers, type OverlayReport } from '../../protocol/report.ts';
 import type { Clock } from '../../shared/clock.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-schemas.ts';
+import { createAddressObserver } from './address-state.ts';
 import type { HostNetwork } from './host-network.ts';
 
-/** Returns the latest observation, and starts the next one if it is due. It never waits for the engine. */
-export type ObserveOverlay = (swarm: EngineInfo['Swarm']) => OverlayReport | undefined;
+/**
+ * Returns the latest observation, and starts the next one if it is due. It never waits for the engine.
+ * @param streamId changes when the engine may have restarted.
+ */
+export type ObserveOverlay = (swarm: EngineInfo['Swarm'], streamId?: string) => OverlayReport | undefined;
 
 const intervalMs = 20_000;
 
@@ -34,6 +38,7 @@ export function createOverlayObserver({
   let membership: { nodeId: string; report: OverlayReport; dueAtMs: number } | undefined;
   let ingressId: string | undefined;
   let isReading = false;
+  const observeAddress = createAddressObserver({ network, clock });
 
   const observeGossipPeers = async (): Promise<OverlayReport['gossipPeers']> => {
     try {
@@ -49,13 +54,19 @@ export function createOverlayObserver({
     }
   };
 
-  return ({ LocalNodeState, NodeID: nodeId, NodeAddr, Nodes }) => {
+  return ({ LocalNodeState, NodeID: nodeId, NodeAddr, Nodes }, streamId) => {
     if (LocalNodeState !== 'active' || !nodeId) {
       membership = undefined;
       return undefined;
     }
     if (membership?.nodeId !== nodeId) membership = { nodeId, report: {}, dueAtMs: Number.NEGATIVE_INFINITY };
     const current = membership;
+    const addressState = NodeAddr ? observeAddress(NodeAddr, `${nodeId} ${streamId}`) : undefined;
+    // The MTU and the peers belong to the address.
+    if (addressState !== current.report.addressState) {
+      current.report = { ...current.report, addressState };
+      current.dueAtMs = Number.NEGATIVE_INFINITY;
+    }
     if (clock.monotonicMs() >= current.dueAtMs && !isReading) {
       current.dueAtMs = clock.monotonicMs() + intervalMs;
       current.report = { ...current.report, mtu: network.readMtu(NodeAddr ?? '') };
@@ -67,7 +78,6 @@ export function createOverlayObserver({
         });
       }
     }
-    const { mtu, gossipPeers } = current.report;
-    return mtu === undefined && gossipPeers === undefined ? undefined : current.report;
+    return Object.values(current.report).some((value) => value !== undefined) ? current.report : undefined;
   };
 }

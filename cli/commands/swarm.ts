@@ -291,7 +291,7 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand<{ host?: string[]; force?: boolean }>(
+  addSubcommand<{ host?: string[]; force?: boolean; temporary?: boolean }>(
     runtime,
     swarm,
     'leave',
@@ -303,10 +303,11 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
     (command) =>
       command
         .option('--host <host>', 'host to remove; may be repeated; default: --on', collectText)
-        .option('-f, --force', 'leave even if the cluster does not agree'),
+        .option('-f, --force', 'leave even if the cluster does not agree')
+        .option('--temporary', 'the hosts will join again; their pinned services wait for them'),
     async (session, _, options) => {
       const hosts = await resolveHostsOrSelected(session, options.host, pickHostToRemove);
-      const input = { hosts: hosts.map(({ id }) => id), force: options.force };
+      const input = { hosts: hosts.map(({ id }) => id), force: options.force, temporary: options.temporary };
       return runAction(session, LeaveSwarmDocument, input, options, (operation) =>
         hosts.map(({ id, name }) => {
           const nodeStays = ['NODE_COPIED', 'DATA_STAYS'].some((code) => hasWarning(operation, code, id));

@@ -307,6 +307,8 @@ export type Overlay = {
   readonly emptyTables: Set<string>;
   /** The addresses of the engines that have not rejoined gossip, although their ports are open. */
   readonly withoutGossip: Set<string>;
+  /** The addresses of the engines that could not open the gossip port when they started. */
+  readonly withoutListener: Set<string>;
   /** By address. The default is 1,500. */
   readonly mtus: Map<string, number>;
   /** The source addresses that routes choose in place of a host's own. */

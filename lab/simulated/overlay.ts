@@ -19,6 +19,7 @@ const createOverlay = (): Overlay => ({
   rules: new Set(),
   emptyTables: new Set(),
   withoutGossip: new Set(),
+  withoutListener: new Set(),
   mtus: new Map(),
   routes: new Set(),
   connections: new Map(),
@@ -58,6 +59,8 @@ const getHostNetwork = (world: World, overlay: Overlay, ownAddress: string): Hos
       return address === ownAddress && source !== undefined ? [source] : [];
     },
     readMtu: (address) => (address === ownAddress ? (overlay.mtus.get(address) ?? 1_500) : undefined),
+    hasAddress: (address) => address === ownAddress,
+    isGossipListening: () => !overlay.withoutListener.has(ownAddress),
     countDatagrams: (address) => (address === ownAddress ? (overlay.received.get(address) ?? 0) : null),
     sendProbes: async ({ probes }) =>
       probes.map(({ address, port, greet }) => {
@@ -97,7 +100,9 @@ export const describeOverlay = (
   const gossips = (other: Engine): boolean =>
     other === engine ||
     (canReach(engine, other) &&
-      ![engine, other].some(({ address }) => overlay.withoutGossip.has(address)) &&
+      ![engine, other].some(({ address }) =>
+        [overlay.withoutGossip, overlay.withoutListener].some((set) => set.has(address)),
+      ) &&
       !isDropped(overlay, engine.address, other.address, gossipPort, 1) &&
       !isDropped(overlay, other.address, engine.address, gossipPort, 1));
   const peers = [...world.engines].filter((other) => other.membership?.cluster === cluster && gossips(other));

@@ -96,12 +96,15 @@ const describeFirewall = (
   ];
 };
 
-const suggestAddressRepair = ({ name, isOnlyManager, isMoveEvident }: ProbeEnd): string => {
+const suggestAddressRepair = ({ name, isManager, isOnlyManager, isMoveEvident }: ProbeEnd): string => {
   if (isOnlyManager)
     return 'give the host its old address back: the only manager cannot join again. If the address is gone for good, see: skep cluster advice';
-  return isMoveEvident
-    ? sh`give the host its old address back. Or let it join again: skep decommission ${name}, then skep swarm join --host ${name} --restore (add --role manager for a manager)`
-    : 'give the host its old address back. If it is behind NAT, check that the ports are forwarded to it';
+  if (!isMoveEvident)
+    return 'give the host its old address back. If it is behind NAT, check that the ports are forwarded to it';
+  const rejoin = sh`skep swarm leave --temporary --host ${name} && skep swarm join --host ${name} --restore`;
+  return isManager
+    ? `give the host its old address back. Or let it join again, which keeps its data and pins: ${rejoin} --role manager`
+    : `restart Docker on host ${name}. If it joined with --advertise-addr, give it the old address back or let it join again, which keeps its data and pins: ${rejoin}`;
 };
 
 /**

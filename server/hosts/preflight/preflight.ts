@@ -160,6 +160,7 @@ const runPreflight = async (
     dataPath: addresses.dataPath,
     isMember: isMember(host),
     unusedPort: isActiveWorker(host) ? managerListenPort : null,
+    isManager: getManagerPort(host) !== null,
     isOnlyManager: getManagerPort(host) !== null && host.report?.swarm?.remoteManagers.length === 1,
     movedTo: findNewAddresses(host, addresses.address),
     isMoveEvident: addresses.address !== null && isAddressChangeEvident(host, addresses.address),

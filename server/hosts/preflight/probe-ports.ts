@@ -27,6 +27,7 @@ export type ProbeEnd = {
   movedTo?: string | null;
   /** Whether more than the missing address says that it has changed. */
   isMoveEvident?: boolean;
+  isManager?: boolean;
   isOnlyManager?: boolean;
   /** The host is in a swarm. Its engine or kernel may need a port at any moment, so its agent binds none. */
   isMember: boolean;

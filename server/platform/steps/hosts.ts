@@ -57,6 +57,10 @@ export const hostCommands = {
     }),
   leaveSwarm: (hosts: readonly string[], ids = hosts) =>
     change('leaveSwarm', ['skep swarm leave', { host: hosts }], { input: { hosts: ids } }),
+  leaveTemporarily: (host: string, id: string) =>
+    change('leaveSwarm', ['skep swarm leave --temporary', { host }], {
+      input: { hosts: [id], temporary: true },
+    }),
   forceLeave: (host: string, id: string) =>
     change('leaveSwarm', ['skep swarm leave --force', { host }], {
       input: { hosts: [id], force: true },

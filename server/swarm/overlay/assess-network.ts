@@ -44,9 +44,11 @@ export const isPathUsed = ({ networks }: BrokenPath<unknown>): boolean => networ
 
 const isUp = ({ nodes }: Cluster, id: string): boolean => (nodes.get(id)?.status.state ?? 'DOWN') !== 'DOWN';
 
-/** The outage of a node is a problem of its own. */
-const selectBetweenUpNodes = <Found extends Path>(cluster: Cluster, paths: readonly Found[]): Found[] =>
-  paths.filter(({ from, to }) => isUp(cluster, from) && isUp(cluster, to));
+/** The outage of a node is a problem of its own, and so is a fault of its address. */
+const selectUnexplained = <Found extends Path>(cluster: Cluster, paths: readonly Found[]): Found[] =>
+  paths.filter(({ from, to }) =>
+    [from, to].every((id) => isUp(cluster, id) && !cluster.nodes.get(id)?.faults?.address),
+  );
 
 /**
  * @param isEvidence whether a path is certain enough to blame a node for it.
@@ -62,7 +64,7 @@ export const groupPaths = <Detail>(
   }: { isEvidence: (detail: Detail) => boolean; areConnected: (a: string, b: string) => boolean },
 ): PathGroup<Detail> => {
   const { nodes } = cluster;
-  const current = selectBetweenUpNodes(cluster, paths);
+  const current = selectUnexplained(cluster, paths);
   if (current.length === 0) return { paths: [], blamedIds: new Set() };
   const blamedIds = blameNodes(
     current.filter(({ detail }) => isEvidence(detail)),
@@ -83,7 +85,7 @@ export const groupWrongSources = (
   isEvidence: (detail: DataPathFault) => boolean,
   nowMs: number,
 ): PathGroup<DataPathFault> => {
-  const current = selectBetweenUpNodes(cluster, paths);
+  const current = selectUnexplained(cluster, paths);
   const blamedIds = blameWrongSources(
     current.filter(({ detail }) => isEvidence(detail)),
     ({ sinceMs }) => nowMs - sinceMs >= getDetectionMs(cluster) + witnessDelayMs,

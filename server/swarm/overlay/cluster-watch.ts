@@ -4,6 +4,7 @@ import type { Hosts } from '../../hosts/registry.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { storeNodeFaults } from '../clusters/health/store-node-faults.ts';
 import type { Clusters } from '../clusters/registry.ts';
+import { createAddressFaultTracker } from './address-faults.ts';
 import {
   type BrokenPath,
   findNetworkFault,
@@ -41,6 +42,7 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
   const detectEvents = createEventDetector();
   const tables = createTableChecks(deps);
   let trackGossip = createGossipTracker(hosts);
+  const trackAddresses = createAddressFaultTracker(hosts);
   let assessment: NetworkAssessment | null = null;
 
   const prober = createProber(deps, (fault) => {
@@ -80,7 +82,7 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
     };
   };
 
-  const assess = (cluster: Cluster): NetworkAssessment => {
+  const assess = (cluster: Cluster, gossip: GossipView): NetworkAssessment => {
     const nowMs = clock.now().getTime();
     const listNetworks = trackUsage(cluster.id, nowMs);
     const listPaths = (kind: FaultKind): BrokenPath<DataPathFault>[] =>
@@ -102,7 +104,7 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
       DATA_PATH_BLOCKED: groupFaults('BLOCKED'),
       GOSSIP_BROKEN: groupGossipGaps(
         cluster,
-        addBlockedPorts(cluster, trackGossip(cluster, nowMs)),
+        addBlockedPorts(cluster, gossip),
         tables.listGaps(),
         listNetworks,
         nowMs,
@@ -120,10 +122,23 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
         config.networkProbes === 'on' &&
         [from, to].some((hostId) => {
           const node = nodes.get(getNodeId(hostId));
-          return node?.status.state === 'DOWN' && !node.faults?.network;
+          return node?.faults?.address || (node?.status.state === 'DOWN' && !node.faults?.network);
         }),
       [],
     );
+
+  /** Returns the cluster with the new faults, and its gossip. */
+  const updateAddressFaults = async (before: Cluster): Promise<{ cluster: Cluster; gossip: GossipView }> => {
+    const nowMs = clock.now().getTime();
+    const gossip = trackGossip(before, nowMs);
+    const faults = trackAddresses(before, gossip, nowMs);
+    await storeNodeFaults(clusters, before.id, 'address', faults);
+    const cluster = clusters.find(before.id) ?? before;
+    if (![...faults.values()].includes(null)) return { cluster, gossip };
+    // The gaps of a repaired node have lasted, but its engine needs time to rejoin gossip.
+    trackGossip = createGossipTracker(hosts);
+    return { cluster, gossip: trackGossip(cluster, nowMs) };
+  };
 
   return {
     /** Null while the cluster cannot be read, and shortly after the start. */
@@ -146,7 +161,8 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
         assessment = null;
         return;
       }
-      const current = assess(cluster);
+      const updated = await updateAddressFaults(cluster);
+      const current = assess(updated.cluster, updated.gossip);
       assessment = current;
       const changes = [...cluster.nodes.values()].flatMap(({ id, status, faults }) => {
         const [stored, fault] = [faults?.network, findNetworkFault(current, id)];

@@ -2,14 +2,20 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
+import { remedyUnstartedOverlay } from '../clusters/health/address-remedies.ts';
 import type { TaskFault } from '../clusters/health/node-faults.ts';
 import { readEngineLogStep } from '../clusters/health/swarm-errors.ts';
 import { findNodeError } from './node-errors.ts';
+
+/** An engine that could not bind its address at its start fails to join any overlay network with this error. */
+export const isDataPlaneError = (error: string): boolean =>
+  error.includes('local data-plane address is not currently known');
 
 export const explainRejections = (
   { tasks, registry }: TaskFault,
   name: string,
 ): { reason: string; next: NextStep } => {
+  if (tasks.some(({ error }) => isDataPlaneError(error))) return remedyUnstartedOverlay(name);
   const [known] = tasks.flatMap(({ error }) => findNodeError(error)?.explain(name) ?? []);
   // Swarm avoids a node that has rejected tasks, so without the restart no task may ever show that the repair worked.
   if (known)

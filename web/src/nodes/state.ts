@@ -22,6 +22,8 @@ const impairedLabels: typeof downLabels = {
   NO_QUORUM: 'No quorum',
   DATA_PATH_BLOCKED: 'Network blocked',
   GOSSIP_BROKEN: 'Network broken',
+  OVERLAY_NOT_STARTED: 'Network not started',
+  ADDRESS_CHANGED: 'Address changed',
   PATH_MTU_LOW: 'Loses large packets',
   SOURCE_ADDRESS_MISMATCH: 'Wrong source address',
   TASKS_REJECTED: 'Rejects tasks',

@@ -29,7 +29,7 @@ const detectMovedManager = (
   const hasFailedToStart = host.report?.swarm?.localState === 'ERROR';
   // A manager behind NAT never has its advertised address, so one node that is down proves nothing.
   const isProven = moved.isEvident
-    ? cutOff.length > 0 || hasFailedToStart
+    ? cutOff.length > 0 || hasFailedToStart || node.faults?.address?.cause === 'ADDRESS_CHANGED'
     : cutOff.some(({ id }) => hosts.findByMember(id)) &&
       workers.every(({ status }) => status.state !== 'READY');
   if (!isProven) return null;

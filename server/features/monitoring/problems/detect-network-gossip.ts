@@ -14,7 +14,7 @@ import type { DetectedProblem } from './problem.ts';
 
 type CauseAndStep = Pick<DetectedProblem, 'cause' | 'next'>;
 
-/** An engine keeps advertising the address with which it joined. */
+/** An older agent does not report a lost address as a fault, so only the broken gossip proves it. */
 const explainLostAddress = ({ hosts }: NetworkContext, nodeId: string): CauseAndStep[] => {
   const host = hosts.findByMember(nodeId);
   const lost = host && findLostNodeAddress(host);
@@ -23,7 +23,7 @@ const explainLostAddress = ({ hosts }: NetworkContext, nodeId: string): CauseAnd
     {
       cause: `the address of ${host.name} changed from ${lost.old} to ${lost.now}, but the other nodes still use the old one, so tasks on one side do not find those on the other`,
       next: viewStep(
-        `Give ${host.name} the address ${lost.old} back, or let it leave and join again. Then test the ports`,
+        `Restart Docker on ${host.name}, which helps a worker unless it joined with a fixed address. Then see the other repairs`,
         skep.preflight([host.name]),
       ),
     },

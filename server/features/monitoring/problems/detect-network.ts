@@ -7,16 +7,18 @@ import { mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
 import type { NetworkWatcher } from '../../../swarm/overlay/watch.ts';
 import { createAddressUsageCache } from '../../../swarm/services/full-subnet.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
+import { type AddressSources, coverByAddressFault, detectAddressFaults } from './detect-addresses.ts';
 import { createManagerAddressDetector } from './detect-manager-address.ts';
 import { detectBrokenGossip } from './detect-network-gossip.ts';
 import { detectDataPathProblems, isGossipAlsoBroken } from './detect-network-paths.ts';
 import { detectFullSubnets } from './detect-network-subnets.ts';
 import { type DetectedProblem, getProblemId, type Problem, type ProblemKind } from './problem.ts';
 
-type Sources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
-  state: SwarmState;
-  networkWatcher: NetworkWatcher;
-};
+type Sources = Pick<ClusterDeps, 'clusters' | 'hosts'> &
+  AddressSources & {
+    state: SwarmState;
+    networkWatcher: NetworkWatcher;
+  };
 
 /** The problems of a service that a lack of addresses causes. Rejected tasks count as crashes. */
 const starvedKinds: ReadonlySet<ProblemKind> = new Set([
@@ -27,7 +29,8 @@ const starvedKinds: ReadonlySet<ProblemKind> = new Set([
   'RUN_FAILED',
 ]);
 
-export const createNetworkDetector = ({ clusters, hosts, state, networkWatcher }: Sources) => {
+export const createNetworkDetector = (sources: Sources) => {
+  const { clusters, hosts, state, networkWatcher } = sources;
   const addMovedManagers = createManagerAddressDetector(hosts);
   const getAddressUsage = createAddressUsageCache(state, clusters);
 
@@ -63,12 +66,16 @@ export const createNetworkDetector = ({ clusters, hosts, state, networkWatcher }
       for (const cluster of live) {
         if (cluster.readError) continue;
         const subnets = detectFullSubnets(cluster, getAddressUsage(cluster), now);
-        findings.push(...detectBrokenPaths(cluster, operations), ...subnets.findings);
+        findings.push(
+          ...detectAddressFaults(sources, cluster),
+          ...detectBrokenPaths(cluster, operations),
+          ...subnets.findings,
+        );
         for (const [serviceId, problemId] of subnets.causes) causes.set(serviceId, problemId);
       }
       const linked = others.map((finding) => {
         const causedBy = starvedKinds.has(finding.kind) ? causes.get(finding.subject.id) : undefined;
-        return causedBy === undefined ? finding : { ...finding, causedBy };
+        return causedBy === undefined ? coverByAddressFault(clusters, finding) : { ...finding, causedBy };
       });
       return [...findings, ...addMovedManagers(live, linked, now)];
     },

@@ -86,6 +86,8 @@ export const detectNodeProblems = (
     ];
   const isMissing = state === 'DOWN' && isListedMissing(node);
   if (!isMissing && !connectionCauses.has(cause)) return [];
+  // detect-addresses.ts reports a confirmed loss of the address.
+  if (!isMissing && cause === 'ADDRESS_CHANGED' && node.faults?.address) return [];
   const { reason, ...steps } = getNodeRemedy(cluster, node, hosts, cause);
   if (!isMissing)
     return [

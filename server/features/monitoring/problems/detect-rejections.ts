@@ -7,9 +7,10 @@ import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
-import { explainRejections } from '../../../swarm/tasks/explain-rejections.ts';
+import { explainRejections, isDataPlaneError } from '../../../swarm/tasks/explain-rejections.ts';
 import type { Task } from '../../../swarm/tasks/tasks.ts';
 import { isRejection } from '../node-faults/rejections.ts';
+import { getAddressProblemId } from './detect-addresses.ts';
 import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
 type Deps = { hosts: Pick<Hosts, 'findByMember'>; state: Pick<SwarmState, 'service' | 'tasks'> };
@@ -53,6 +54,7 @@ export const detectRejections = (
 const findCauseId = ({ hosts }: Deps, { nodes }: Cluster, task: Task): string | null => {
   const node = nodes.get(task.nodeId ?? '');
   if (!node?.faults) return null;
+  if (node.faults.address && isDataPlaneError(task.error ?? '')) return getAddressProblemId(node.id);
   const host = node.faults.disk && hosts.findByMember(node.id);
   if (host && /no space left on device/i.test(task.error ?? ''))
     return getTopicProblemId('DISK_FULL', host.id);

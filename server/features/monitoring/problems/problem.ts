@@ -93,6 +93,8 @@ export const problemKinds = {
   DATA_PATH_BLOCKED: 'The port of overlay networks (4789/udp) is blocked between nodes.',
   SOURCE_ADDRESS_MISMATCH:
     'A node sends overlay traffic from another address than it advertises, so its peers drop it.',
+  ADDRESS_CHANGED: 'A host no longer has the address of its node, which cuts it off from overlay networks.',
+  OVERLAY_NOT_STARTED: 'An engine could not start overlay networks, as when its address appears late.',
   PATH_MTU_LOW: 'The packets of overlay networks are too large for the path between nodes.',
   SUBNET_FULL: 'An overlay network has no free IP addresses, or almost none.',
   ENGINE_DOWN: 'The Docker Engine of a host does not answer.',
@@ -236,6 +238,8 @@ export const getProblemId = ({
  */
 export const affectsAllStacks = ({ kind, subject, severity }: Problem): boolean =>
   kind === 'MANAGER_ADDRESS_CHANGED' ||
+  kind === 'ADDRESS_CHANGED' ||
+  kind === 'OVERLAY_NOT_STARTED' ||
   kind === 'OLD_SWARM_RUNNING' ||
   (subject.kind === 'CLUSTER' && severity === 'ERROR' && kind !== 'SUBNET_FULL');
 

@@ -54,12 +54,15 @@ export const getHealthDelayMs = (
     // A watcher confirms these before it stores them.
     case 'DATA_PATH_BLOCKED':
     case 'GOSSIP_BROKEN':
+    case 'OVERLAY_NOT_STARTED':
     case 'PATH_MTU_LOW':
     case 'SOURCE_ADDRESS_MISMATCH':
     case 'TASKS_REJECTED':
     case 'DISK_FULL':
     case null:
       return 0;
+    case 'ADDRESS_CHANGED':
+      return state === 'IMPAIRED' && node.faults?.address ? 0 : engineGraceMs;
     case 'AWAITING_HEARTBEAT':
     case 'NO_QUORUM':
     case 'CLUSTER_UNREACHABLE':

@@ -10,6 +10,15 @@ export type NetworkFault = Fault<
   'DATA_PATH_BLOCKED' | 'GOSSIP_BROKEN' | 'PATH_MTU_LOW' | 'SOURCE_ADDRESS_MISMATCH'
 >;
 
+export type AddressFault = Fault<'ADDRESS_CHANGED' | 'OVERLAY_NOT_STARTED'> & {
+  /** The address that the engine advertises. */
+  address: string;
+  /** The address that has taken its place on the host, if any. */
+  newAddress: string | null;
+  /** Whether the engine has kept a lost address through a restart, so that another restart would not help. */
+  isFixed: boolean;
+};
+
 /** A task that a node has rejected. `createdAt` is by the managers' clock. */
 export type RejectedTask = { serviceId: string; image: string | null; error: string; createdAt: string };
 
@@ -24,11 +33,17 @@ export type TaskFault = Fault<'TASKS_REJECTED'> & {
   engineRun: { bootId: string; marker?: string | undefined } | null;
 };
 
-export type NodeFaults = { disk?: DiskFault; network?: NetworkFault; tasks?: TaskFault };
+export type NodeFaults = {
+  disk?: DiskFault;
+  address?: AddressFault;
+  network?: NetworkFault;
+  tasks?: TaskFault;
+};
 
 /** A full disk or a broken network can be why tasks are rejected, so they come first. */
 export const getMainFault = ({
   disk,
+  address,
   network,
   tasks,
-}: NodeFaults = {}): DiskFault | NetworkFault | TaskFault | undefined => disk ?? network ?? tasks;
+}: NodeFaults = {}): NodeFaults[keyof NodeFaults] => disk ?? address ?? network ?? tasks;

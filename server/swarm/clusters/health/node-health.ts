@@ -30,6 +30,8 @@ export const healthCauses = {
   FORMER_MANAGER: 'it was a manager before a recovery, and no longer works as one',
   DATA_PATH_BLOCKED: 'the traffic of overlay networks between it and other nodes is blocked',
   GOSSIP_BROKEN: 'its engine does not learn from other nodes where their tasks are',
+  OVERLAY_NOT_STARTED:
+    'its engine could not start overlay networks, as when its address appears only after Docker has started',
   PATH_MTU_LOW: 'large packets of overlay networks are lost between it and other nodes',
   SOURCE_ADDRESS_MISMATCH:
     'overlay traffic between it and other nodes is dropped, because its source address is wrong',

@@ -10,6 +10,7 @@ import { mutationStep, type NextStep, nextStep, viewStep } from '../../../platfo
 import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
+import { remedyLostAddress, remedyUnstartedOverlay, toTemporaryRejoinStep } from './address-remedies.ts';
 import { findAddressChange } from './host-faults.ts';
 import { listUnlockSteps } from './locked-managers.ts';
 import { type HealthCause, healthCauses } from './node-health.ts';
@@ -90,7 +91,10 @@ const stoppedCauses: ReadonlySet<HealthCause> = new Set([
 ]);
 
 const remedyAddressChange = (member: Member): NodeRemedy => {
-  const { cluster, host, name } = member;
+  const { cluster, node, host, name } = member;
+  const fault = node.faults?.address;
+  if (host && fault?.cause === 'ADDRESS_CHANGED' && node.status.state === 'READY' && !cluster.readError)
+    return remedyLostAddress({ ...member, host }, fault);
   const moved = findAddressChange(member);
   if (moved)
     return {
@@ -99,7 +103,7 @@ const remedyAddressChange = (member: Member): NodeRemedy => {
       next: cluster.readError
         ? nextStep(`Give ${name} the address ${moved.old} back`)
         : host && isAddressChangeEvident(host, moved.old)
-          ? rejoinStep(member)
+          ? toTemporaryRejoinStep({ ...member, host })
           : nextStep(`Give ${name} the address ${moved.old} back, or forward that address to it`),
     };
   const lost = host && findLostNodeAddress(host);
@@ -152,6 +156,8 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
       };
     case 'ADDRESS_CHANGED':
       return remedyAddressChange(member);
+    case 'OVERLAY_NOT_STARTED':
+      return remedyUnstartedOverlay(name, node.faults?.address?.address);
     case 'MANAGER_UNREACHABLE':
       return {
         reason: `the other managers cannot reach it at ${node.managerStatus?.address}`,

@@ -19,6 +19,7 @@ import { leaveHostByForce } from './leave-by-force.ts';
 import { withLeavingManagerPaused } from './pause-leaving-manager.ts';
 import { awaitDown, leaveHost } from './send-leave.ts';
 import { finishLeave } from './stop-leftover-tasks.ts';
+import { isCutOffManager } from './temporary-leave.ts';
 import type { LeaveDeps, LeavePlan } from './validate-leave.ts';
 import { leaveInputSchema, resolveLeave, validateLeave, validateLeavingNodes } from './validate-leave.ts';
 
@@ -45,7 +46,7 @@ export const leaveSwarmAction = (deps: LeaveDeps, warnAboutRemoval: WarnAboutRem
     writes: (_, { targets }) => ({ nodes: { targets, allowsClones: true } }),
     validate: (plan, operation) => validateLeave(deps, plan, operation, warnAboutRemoval),
     execute: async (run, plan) => {
-      const { clusterId, members, force } = plan;
+      const { clusterId, members, force, isTemporary = false } = plan;
       await takeOutClones(deps, run, plan);
       if (members.every(({ sharesNode }) => sharesNode)) return;
       const knownClusterId = clusterId !== null && deps.clusters.find(clusterId) ? clusterId : null;
@@ -55,7 +56,7 @@ export const leaveSwarmAction = (deps: LeaveDeps, warnAboutRemoval: WarnAboutRem
         if (!hostId || nodeId === null) {
           if (!hostId || !(await finishLeave(deps, run, hostId))) markUnchanged(run, target);
         } else if (force) await leaveHostByForce(deps, run, clusterId, { hostId, nodeId });
-        else await leaveNode(deps, run, knownClusterId, { hostId, nodeId });
+        else await leaveNode(deps, run, knownClusterId, { hostId, nodeId, isTemporary });
       });
     },
   });
@@ -68,7 +69,7 @@ const leaveNode = async (
   deps: LeaveDeps,
   run: Run,
   clusterId: string | null,
-  { hostId, nodeId }: { hostId: string; nodeId: string },
+  { hostId, nodeId, isTemporary }: { hostId: string; nodeId: string; isTemporary: boolean },
 ): Promise<void> => {
   assertNotCopied(deps, nodeId);
   const nodes = clusterId === null ? [] : (await deps.change.readForRoles(clusterId)).nodes;
@@ -79,9 +80,11 @@ const leaveNode = async (
   // already being demoted.
   if (!hasLeft && !isLeavingRaft(node))
     checkGuards(await validateLeavingNodes(deps, clusterId, nodes, [node]), run.operation);
+  // A manager that is cut off does not learn of its demotion, so its engine leaves only by force.
+  const isCutOff = isTemporary && isCutOffManager(deps, clusterId, hostId, node);
   await withLeavingManagerPaused(deps, run, { clusterId, nodes, node }, async () => {
-    if (!hasLeft && isRaftMember(node)) await demoteToLeave(deps, run, clusterId, nodeId, hostId);
-    await leaveHost(deps, run, hostId, nodeId);
+    if (!hasLeft && isRaftMember(node)) await demoteToLeave(deps, run, clusterId, nodeId, hostId, isCutOff);
+    await leaveHost(deps, run, hostId, nodeId, isCutOff);
     await awaitDown(deps, run, clusterId, nodeId);
   });
 };

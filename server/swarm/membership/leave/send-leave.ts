@@ -1,5 +1,6 @@
 // Makes an engine leave its swarm, and waits until the managers have noticed.
 
+import type { SwarmReport } from '../../../../protocol/report.ts';
 import { changeHost } from '../../../hosts/agents/commands.ts';
 import type { Run } from '../../../operations/action.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
@@ -20,6 +21,15 @@ const getDownTimeoutMs = (cluster: Cluster | null): number => {
   return 60_000 + 6_000 * (seconds || 5);
 };
 
+const hasLeft = ({ localState }: SwarmReport): boolean => localState === 'INACTIVE';
+
+/**
+ * An engine gives up a leave if its tasks hang for 15 seconds, as they do without the node's address. It has then
+ * stopped its node, and only a second leave ends its membership (moby daemon/cluster/noderunner.go, Stop).
+ */
+const isHalfLeft = ({ localState, nodeId }: SwarmReport): boolean =>
+  localState === 'ACTIVE' && nodeId === null;
+
 /**
  * Makes the engine leave, and waits until it reports being in no swarm and its tasks have stopped.
  * @param force leave even as a manager, which the raft group then still counts.
@@ -34,21 +44,34 @@ export const leaveHost = async (
   await run.step('leave', hostId, async () => {
     const clusterId = deps.hosts.find(hostId)?.memberships[0]?.clusterId;
     const details: ExpectationDetails = { isForced: force };
-    await changeHost(deps.commands, {
-      run,
-      hostId,
-      step: `leave:${hostId}`,
-      body: { kind: 'LeaveSwarm', nodeId, force },
-      expectations: clusterId
-        ? [{ clusterId, subjectId: hostId, path: leftPath, value: nodeId, details }]
-        : [],
-    });
-    await waitUntilObserved(
-      run,
-      async () => deps.hosts.find(hostId)?.report?.swarm?.localState === 'INACTIVE',
-      () => new Failure('OUTCOME_UNKNOWN', 'the host did not leave in time', 'check the host: skep host ls'),
-      { intervalMs: 50 },
-    );
+    const sendLeave = (step: string, currentNodeId: string) =>
+      changeHost(deps.commands, {
+        run,
+        hostId,
+        step: `${step}:${hostId}`,
+        body: { kind: 'LeaveSwarm', nodeId: currentNodeId, force },
+        expectations: clusterId
+          ? [{ clusterId, subjectId: hostId, path: leftPath, value: nodeId, details }]
+          : [],
+      });
+    const waitForSwarm = (isExpected: (swarm: SwarmReport) => boolean): Promise<SwarmReport> =>
+      waitUntilObserved(
+        run,
+        async () => {
+          const swarm = deps.hosts.find(hostId)?.report?.swarm;
+          return swarm && isExpected(swarm) && swarm;
+        },
+        () =>
+          new Failure('OUTCOME_UNKNOWN', 'the host did not leave in time', 'check the host: skep host ls'),
+        { intervalMs: 50 },
+      );
+    const { outcome } = await sendLeave('leave', nodeId);
+    if (
+      outcome === 'UNKNOWN' &&
+      isHalfLeft(await waitForSwarm((swarm) => hasLeft(swarm) || isHalfLeft(swarm)))
+    )
+      await sendLeave('finish-leave', '');
+    await waitForSwarm(hasLeft);
   });
   await stopLeftoverTasks(deps, run, hostId);
 };

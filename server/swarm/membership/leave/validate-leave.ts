@@ -32,19 +32,23 @@ import type { LeaveAsCloneDeps, LeavingMember } from './leave-as-clone.ts';
 import { validateClones } from './leave-as-clone.ts';
 import type { ForcedLeaveDeps } from './leave-by-force.ts';
 import { checkForcedLeave } from './leave-by-force.ts';
+import { type TemporaryLeaveDeps, validateTemporaryLeave } from './temporary-leave.ts';
 
 export const leaveInputSchema = z.object({
   hosts: z.array(referenceSchema).min(1, 'must name at least one host').max(1_000),
   force: optional(z.boolean(), false),
+  temporary: optional(z.boolean(), false),
 });
 
 export type LeavePlan = {
   clusterId: string | null;
   members: LeavingMember[];
   force: boolean;
+  /** Absent if the hosts leave for good. */
+  isTemporary?: true;
 };
 
-export type LeaveDeps = LeaveAsCloneDeps & NodeEffectDeps & ForcedLeaveDeps;
+export type LeaveDeps = LeaveAsCloneDeps & NodeEffectDeps & ForcedLeaveDeps & TemporaryLeaveDeps;
 
 /** Returns the host's node id: '' while its join is pending, null if it is in no swarm. */
 const getCurrentNodeId = (host: Host): string | null =>
@@ -52,7 +56,7 @@ const getCurrentNodeId = (host: Host): string | null =>
 
 export const resolveLeave = async (
   deps: LeaveDeps,
-  { hosts: references, force }: z.infer<typeof leaveInputSchema>,
+  { hosts: references, force, temporary }: z.infer<typeof leaveInputSchema>,
   requester: Requester,
 ): Promise<ResolvedAction<LeavePlan>> => {
   const findHosts = () => findHostsOfOneCluster(deps.hosts, references, deps.scopeOf(requester));
@@ -69,7 +73,7 @@ export const resolveLeave = async (
   });
   return {
     clusterId,
-    plan: { clusterId, members, force },
+    plan: { clusterId, members, force, ...(temporary && { isTemporary: true }) },
     targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
     locks: [
       ...found.map(({ id }) => `host:${id}`),
@@ -125,7 +129,7 @@ export const validateLeavingNodes = async (
 
 export const validateLeave = async (
   deps: LeaveDeps,
-  { clusterId, members: allMembers, force }: LeavePlan,
+  { clusterId, members: allMembers, force, isTemporary }: LeavePlan,
   operation: Operation,
   warnAboutRemoval: WarnAboutRemoval,
 ): Promise<ValidationWithEffect> => {
@@ -162,6 +166,11 @@ export const validateLeave = async (
   const leaving = nodes.filter(({ id }) => nodeIds.has(id));
   const result = await validateLeavingNodes(deps, cluster.id, nodes, leaving);
   const effect = await predictNodeEffect(deps, cluster.id, nodes, leaving.map(asRemoved));
+  if (isTemporary) {
+    const temporary = validateTemporaryLeave(deps, cluster.id, { nodes, leaving }, effect);
+    const guards = [...result.guards, ...temporary.guards];
+    return { ...result, guards, effect: temporary.effect, warnings: [...result.warnings, ...hostWarnings] };
+  }
   const removalWarnings = await warnAboutRemoval(cluster.id, leaving);
   return { ...result, effect, warnings: [...removalWarnings, ...result.warnings, ...hostWarnings] };
 };

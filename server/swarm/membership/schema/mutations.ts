@@ -73,6 +73,10 @@ operationMutation(leaveSwarmMutation, {
   fields: (t) => ({
     hosts: t.idList({ required: true, description: 'All must be in the same cluster.' }),
     force: t.boolean({ description: 'Leave without the cluster’s help. Default false.' }),
+    temporary: t.boolean({
+      description:
+        'The hosts will join again, as after a change of address. Their data and pins stay, and the services that only they can run wait for them, which a protected cluster then allows. Safety checks: LOCAL_DATA for a service that would start elsewhere without its data; HOSTS_SKEP. Default false.',
+    }),
   }),
 });
 operationMutation(unlockHostsMutation, {

@@ -250,7 +250,7 @@ describe('ports', () => {
   it('a member that may be behind NAT is not told to join again', () => {
     const translated = ends.map((end) => ({ ...end, isMember: true, movedTo: '192.168.0.9' }));
     expect(checkBlockedPorts(translated, [link(0, 1)])).toMatchObject([
-      { remedy: expect.stringMatching(/^(?!.*decommission).*behind NAT/) },
+      { remedy: expect.stringMatching(/^(?!.*skep swarm).*behind NAT/) },
     ]);
   });
   it('a member whose address changed is named with both addresses, and no firewall is blamed', () => {
@@ -265,7 +265,9 @@ describe('ports', () => {
         code: 'ADDRESS_CHANGED',
         hostId: 'host_b',
         message: expect.stringMatching(/host b at 10\.0\.0\.2.*is now 10\.0\.0\.99/),
-        remedy: expect.stringContaining('skep decommission b'),
+        remedy: expect.stringMatching(
+          /^restart Docker on host b\..* skep swarm leave --temporary --host b && /,
+        ),
       },
       { code: 'PORT_BLOCKED', hostId: 'host_a' },
     ]);

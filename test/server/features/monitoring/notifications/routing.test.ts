@@ -51,6 +51,8 @@ it.each([
   ['GOSSIP_BROKEN', 'CLUSTER', ['shop', 'blog']],
   ['DATA_PATH_BLOCKED', 'CLUSTER', ['shop', 'blog']],
   ['MANAGER_ADDRESS_CHANGED', 'NODE', ['shop', 'blog']],
+  ['ADDRESS_CHANGED', 'NODE', ['shop', 'blog']],
+  ['OVERLAY_NOT_STARTED', 'NODE', ['shop', 'blog']],
   ['SUBNET_FULL', 'CLUSTER', []],
   ['NODE_DOWN', 'NODE', []],
 ] as const)(
@@ -104,8 +106,9 @@ it('tells a team nothing that was written for operators, whatever the kind of pr
     const format = (more: Partial<Problem>): string[] =>
       formatAll(createChannel(['shop']), createProblem('id', kind, { ...forOperators, ...more }), symptoms);
     expect(format({}).join(), kind).not.toContain('blog');
-    // Every team sees these two, and neither belongs to a stack.
+    // Every team sees these, and none belongs to a stack.
     if (kind === 'MANAGER_ADDRESS_CHANGED' || kind === 'OLD_SWARM_RUNNING') continue;
+    if (kind === 'ADDRESS_CHANGED' || kind === 'OVERLAY_NOT_STARTED') continue;
     for (const [more, isSent] of variants) {
       expect(format(more), kind).toHaveLength(isSent ? 2 * channelTypes.length : 0);
       expect(format(more).join(), kind).not.toContain('blog');

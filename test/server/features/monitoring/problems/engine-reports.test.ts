@@ -121,8 +121,8 @@ it('replaces an unreachable manager only if it has evidently lost its address', 
     const node = { ...toNode('READY'), labels: {}, managerStatus: { address } } as ObservedNode;
     return JSON.stringify(getNodeRemedy(toCluster(node), node, hosts, cause));
   };
-  expect(formatRemedy('10.88.0.77:2377', 'ADDRESS_CHANGED')).toContain('skep decommission');
-  expect(formatRemedy('203.0.113.7:2377', 'ADDRESS_CHANGED')).not.toContain('skep decommission');
+  expect(formatRemedy('10.88.0.77:2377', 'ADDRESS_CHANGED')).toContain('skep swarm leave --temporary');
+  expect(formatRemedy('203.0.113.7:2377', 'ADDRESS_CHANGED')).not.toContain('skep ');
   expect(formatRemedy('10.88.0.4:2377', 'NOT_MANAGER')).not.toContain('skep decommission');
 });
 
