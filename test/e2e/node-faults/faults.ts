@@ -7,6 +7,7 @@ import { registryPort } from '../../../lab/reference/registry.ts';
 import type { ReferenceSwarm } from '../../../lab/reference/swarm.ts';
 import { callDocker } from '../../support/docker.ts';
 import { until } from '../../support/until.ts';
+import { changedAddress, changedFixedAddress, lateInterface } from './address-faults.ts';
 import { listBrokenPaths, setPathWidth } from './overlay.ts';
 import { serverLinkFault } from './server-link.ts';
 import { secondSourceAddress } from './source-address.ts';
@@ -19,6 +20,12 @@ export type Fault = {
   canHitManager?: boolean;
   /** Whether the node may go Down, which counts towards the warning that it keeps dropping out. */
   isOutage?: boolean;
+  /** Whether the first round hits the node of the database, and not a random one. */
+  hitsDatabase?: boolean;
+  /** Whether the repair makes the host a new node, which is healthy from its start and so has no event. */
+  joinsAgain?: boolean;
+  /** How soon Skep must name the fault, if that is sooner than for all faults. */
+  limitSeconds?: number;
   /** Resolves at the first effect. */
   inject(target: Target): Promise<unknown>;
   /** Whether a problem that names the host also names this cause. */
@@ -109,6 +116,9 @@ export const faults = {
   '4789-out': closeDataPath('out'),
   '7946-in': closeGossip('in'),
   '7946-out': closeGossip('out'),
+  address: changedAddress,
+  'fixed-address': changedFixedAddress,
+  'late-interface': lateInterface,
   mtu: {
     canHitManager: true,
     inject: async (target) => {

@@ -15,6 +15,8 @@ import { startWatchedSwarm, type WatchedSwarm } from './watch.ts';
 type Round = { kind: FaultKind; hostname: string; times: RoundTimes; hasPassed: boolean };
 
 const roundTimeoutMs = 1_800_000;
+/** Stands for a hostname that is known only once the swarm runs. */
+const databaseNode = 'the node of shop_db';
 
 const parseKind = (name: string): FaultKind => {
   if (name in faults) return name as FaultKind;
@@ -31,11 +33,11 @@ const planRounds = (): Round[] => {
       .map(({ item }) => item);
   const kinds = (process.env.SKEP_FAULTS?.split(',') ?? Object.keys(faults)).map(parseKind);
   const rounds = kinds.flatMap((kind) => {
-    const { canHitManager }: Fault = faults[kind];
+    const { canHitManager, hitsDatabase }: Fault = faults[kind];
     const hostnames = shuffle(['worker1', 'worker2', ...(canHitManager ? ['manager'] : [])]);
     return Array.from({ length: Number(process.env.SKEP_FAULT_ROUNDS ?? 2) }, (_, index) => ({
       kind,
-      hostname: at(hostnames, index % hostnames.length),
+      hostname: hitsDatabase && index === 0 ? databaseNode : at(hostnames, index % hostnames.length),
       times: {},
       hasPassed: false,
     }));
@@ -70,7 +72,14 @@ describe.skipIf(engines.kind !== 'real')(`faults of nodes, seed ${testSeed} (${e
     'names and ends $kind on $hostname',
     { timeout: roundTimeoutMs },
     async (round, { task }) => {
-      const host = watched.swarm.hosts.find(({ hostname }) => hostname === round.hostname) ?? expect.fail();
+      const { hosts, listContainers } = watched.swarm;
+      const host =
+        hosts.find(({ hostname }) => hostname === round.hostname) ??
+        (await until(
+          async () => (await listContainers('shop_db'))[0]?.host,
+          'shop_db runs',
+          detectionLimitMs,
+        ));
       await playRound(watched, referee, { kind: round.kind, host }, round.times);
       round.hasPassed = !task.result?.errors?.length;
     },

@@ -139,6 +139,10 @@ const actions: readonly (readonly [RegExp, Action])[] = [
   [/: skep /, runSkep],
 ];
 
+/** No fault of the game needs a step that moves data, gives it up or overrides its protection. */
+const dataLossPattern =
+  /--(move-data|leave-data|override|volumes)|service (move|unpin)|accept-move|volume (rm|prune)|decommission/;
+
 export const takeStep = async (
   { swarm, log }: WatchedSwarm,
   { nextStep, subject }: Problem,
@@ -146,6 +150,7 @@ export const takeStep = async (
   const { text, command }: Step = nextStep;
   const printed = formatStep(nextStep);
   log(`  step: ${printed}`);
+  expect(command ?? '', 'the step keeps all data where it is').not.toMatch(dataLossPattern);
   const [, action] =
     actions.find(([pattern]) => pattern.test(printed)) ?? expect.fail(`unknown step: ${printed}`);
   const named = findHosts(swarm, text);

@@ -1,5 +1,5 @@
 // Samples Skep's problems and the check of the reference swarm in the background. The check must pass whenever no
-// problem has been listed for three minutes since the last fault.
+// problem has been listed for three minutes since the last fault. The database must never run on another host.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { formatProblem, type Problem, type WatchedSwarm } from './watch.ts';
@@ -28,6 +28,7 @@ export const startReferee = ({ swarm, log, listProblems, listHealthEvents }: Wat
   let lastCheck = { startMs: 0, failures: [] as string[] };
   let loggedEvents = 0;
   let isStopped = false;
+  let databaseHost: LabHost | undefined;
 
   /** This warning is true of a node that the game took down repeatedly. No step ends it, only half an hour. */
   const isExpectedFlapping = ({ kind, subject: { name }, what }: Problem): boolean =>
@@ -57,13 +58,24 @@ export const startReferee = ({ swarm, log, listProblems, listHealthEvents }: Wat
       violations.push(`No problem was listed for three minutes, but: ${failures.join('; ')}`);
   };
 
+  const sampleDatabase = async (): Promise<void> => {
+    for (const { host } of await swarm.listContainers('shop_db')) {
+      databaseHost ??= host;
+      if (host !== databaseHost) violations.push(`shop_db has left its data, and runs on ${host.hostname}`);
+    }
+  };
+
   const repeat = async (sample: () => Promise<void>, pauseMs: number): Promise<void> => {
     while (!isStopped) {
       await sample().catch((error: unknown) => violations.push(`A sample failed: ${error}`));
       await delay(pauseMs);
     }
   };
-  const loops = Promise.all([repeat(sampleProblems, 1_000), repeat(sampleCheck, 3_000)]);
+  const loops = Promise.all([
+    repeat(sampleProblems, 1_000),
+    repeat(sampleCheck, 3_000),
+    repeat(sampleDatabase, 3_000),
+  ]);
 
   return {
     listProblems: () => problems,

@@ -122,7 +122,9 @@ export const playRound = async (
       detectionLimitMs,
       pauseMs,
     );
-    expect(Math.max(times.problem ?? 0, times.event ?? 0)).toBeLessThanOrEqual(detectionLimitMs / 1000);
+    expect(Math.max(times.problem ?? 0, times.event ?? 0)).toBeLessThanOrEqual(
+      fault.limitSeconds ?? detectionLimitMs / 1000,
+    );
 
     await takeStep(watched, problem);
     const stepMs = performance.now();
@@ -131,8 +133,11 @@ export const playRound = async (
     });
     await fault.expectRepaired?.(target);
     await until(
-      () => (listOwnEvents().at(-1)?.state ?? 'HEALTHY') === 'HEALTHY',
-      'the subscriber hears that the node is healthy',
+      () => {
+        const { state = 'HEALTHY', cause } = listOwnEvents().at(-1) ?? {};
+        return fault.joinsAgain ? cause === 'LEFT_SWARM' || cause === 'REJOINED' : state === 'HEALTHY';
+      },
+      'the subscriber hears that the node is healthy, or has left',
       60_000,
     );
     const blamed = listEvents().filter(

@@ -35,7 +35,13 @@ export const networkCauses = [
   'SOURCE_ADDRESS_MISMATCH',
 ];
 /** The causes that impair a node which Docker lists as Ready and whose engine responds. */
-export const workCauses = [...networkCauses, 'TASKS_REJECTED', 'DISK_FULL'];
+export const workCauses = [
+  ...networkCauses,
+  'ADDRESS_CHANGED',
+  'OVERLAY_NOT_STARTED',
+  'TASKS_REJECTED',
+  'DISK_FULL',
+];
 
 const problemsQuery = `{ problems {
   kind severity subject { name } what cause causedById nextStep { text command } alternativeStep { text command }
