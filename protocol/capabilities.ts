@@ -27,6 +27,8 @@ export const capabilities = {
   stopTasks: 'stop-tasks',
   /** SendDatagrams takes `isRoutine`. Older agents would fill Docker's log with each probe. */
   routineProbes: 'routine-probes',
+  /** SendProbes takes `sourceProbe`, and CountDatagrams `connection`. Older agents would ignore them. */
+  sourceProbes: 'source-probes',
   /** ReadCluster takes `managersOnly`. Older agents would send all nodes. */
   managerReads: 'manager-reads',
   /** The agent sends the request `overlaps`. For older agents, the server relies on the managers' tasks. */

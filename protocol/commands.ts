@@ -97,18 +97,12 @@ export const commands = {
    */
   CompareConfig: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
   CompareSecret: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
-  /**
-   * Connects to a TCP port from the address that the kernel chooses for datagrams to `dataPathPort`, and keeps the
-   * connection open for five seconds without sending data. The host must have the address `source`.
-   */
-  ConnectToPeer: defineCommand('read', 'probes', {
-    source: stringSchema,
-    address: stringSchema,
-    port: intSchema,
-    dataPathPort: intSchema,
-  }),
   /** Reads how many UDP datagrams have passed the firewall of the host that has this address. */
-  CountDatagrams: defineCommand('read', 'probes', { address: stringSchema }),
+  CountDatagrams: defineCommand('read', 'probes', {
+    address: stringSchema,
+    /** Also reads the address from which the TCP connection between these ports comes. */
+    connection: z.nullish(z.object({ port: intSchema, peerPort: intSchema })),
+  }),
   /** The value is in base64. */
   CreateConfig: defineCommand('effect', 'swarm-secrets', createSecretOrConfigFields, ['value']),
   /** Returns at once: the swarm allocates the network’s addresses later, or never. */
@@ -263,12 +257,6 @@ export const commands = {
    * error per attached node.
    */
   ReadOverlayState: defineCommand('read', 'probes', { networks: resourceListSchema }),
-  /** Reads where the connection from `peerPort` to `port` comes from, as the host that has `address` sees it. */
-  ReadPeerAddresses: defineCommand('read', 'probes', {
-    address: stringSchema,
-    port: intSchema,
-    peerPort: intSchema,
-  }),
   /** Lists what could be removed. It is fast, because it does not measure volumes. */
   ReadRemovable: defineCommand('read', 'disk', {}),
   ReadUnlockKey: defineCommand('read', 'secrets', {}),
@@ -351,6 +339,13 @@ export const commands = {
       .array(z.object({ ...endpointFields, source: optionalStringSchema, greet: booleanSchema }))
       .check(z.maxLength(2_000)),
     timeoutMs: intSchema,
+    /**
+     * Also connects to a TCP port from the address that the kernel chooses for datagrams to `dataPathPort`, and keeps
+     * the connection open for five seconds without sending data. The host must have the address `source`.
+     */
+    sourceProbe: z.nullish(
+      z.object({ source: stringSchema, address: stringSchema, port: intSchema, dataPathPort: intSchema }),
+    ),
   }),
   UnlockSwarm: defineCommand('effect', 'membership', { unlockKey: stringSchema }, ['unlockKey']),
   UpdateConfig: defineCommand('effect', 'swarm-secrets', existingSecretOrConfigFields, ['value']),

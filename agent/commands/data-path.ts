@@ -5,35 +5,20 @@ import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Burst, HostNetwork } from '../observe/host-network.ts';
 import { findIngressId, readGossipPeers } from '../observe/overlay.ts';
-import { findEndpointProblem, getErrorCode } from './probe-wire.ts';
+import { getErrorCode } from './probe-wire.ts';
 
 /** A check sends many bursts, which share one read of the members. */
 const membersTtlMs = 5_000;
 const maxKnownAddresses = 10_000;
 const maxInspectedNetworks = 100;
 
-export function countDatagrams(
+export async function countDatagrams(
   network: HostNetwork,
-  { address }: CommandBodyOf<'CountDatagrams'>,
-): ResultOf<'CountDatagrams'> {
-  return { count: network.countDatagrams(address), atMs: performance.now() };
-}
-
-export async function connectToPeer(
-  network: HostNetwork,
-  body: CommandBodyOf<'ConnectToPeer'>,
-): Promise<ResultOf<'ConnectToPeer'>> {
-  const isValid = [body.port, body.dataPathPort].every(
-    (port) => findEndpointProblem({ ...body, port }) === null,
-  );
-  return { connection: isValid ? await network.connectToPeer(body) : null };
-}
-
-export async function readPeerAddresses(
-  network: HostNetwork,
-  body: CommandBodyOf<'ReadPeerAddresses'>,
-): Promise<ResultOf<'ReadPeerAddresses'>> {
-  return { addresses: await network.listPeerAddresses(body.address, body) };
+  { address, connection }: CommandBodyOf<'CountDatagrams'>,
+): Promise<ResultOf<'CountDatagrams'>> {
+  const reading = { count: network.countDatagrams(address), atMs: performance.now() };
+  if (!connection) return reading;
+  return { ...reading, peerAddresses: await network.listPeerAddresses(address, connection) };
 }
 
 async function readEndpointHosts(engine: Engine, networkId: string): Promise<string[]> {

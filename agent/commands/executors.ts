@@ -16,13 +16,7 @@ import { removeVolume, removeVolumeCopy } from '../volumes/remove-volume.ts';
 import { createNodeDiffer } from './changed-nodes.ts';
 import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cluster.ts';
 import type { ExecutionResult } from './completion.ts';
-import {
-  connectToPeer,
-  countDatagrams,
-  createDatagramSender,
-  readDataPathAddresses,
-  readPeerAddresses,
-} from './data-path.ts';
+import { countDatagrams, createDatagramSender, readDataPathAddresses } from './data-path.ts';
 import { createDiskReader, freeDisk, readRemovable } from './disk.ts';
 import { CommandFailure } from './failure.ts';
 import { readLocalResources } from './local-resources.ts';
@@ -127,8 +121,7 @@ export function createExecute({
     CheckRegistryLogin: (body) => checkRegistryLogin(engine, body),
     CompareConfig: (body) => compareSecretOrConfig(engine, 'configs', body),
     CompareSecret: (body) => compareSecretOrConfig(engine, 'secrets', body),
-    ConnectToPeer: (body) => connectToPeer(network, body),
-    CountDatagrams: async (body) => countDatagrams(network, body),
+    CountDatagrams: (body) => countDatagrams(network, body),
     CreateConfig: (body) => createSecretOrConfig(engine, 'configs', body),
     CreateNetwork: (body) => createNetwork(engine, body, serviceRules),
     CreateSecret: (body) => createSecretOrConfig(engine, 'secrets', body),
@@ -158,7 +151,6 @@ export function createExecute({
     ReadLogSizes: createLogSizeReader(engine),
     ReadNetworks: (body) => readNetworks(engine, body),
     ReadOverlayState: (body) => readOverlayState(engine, body),
-    ReadPeerAddresses: (body) => readPeerAddresses(network, body),
     ReadRemovable: () => readRemovable(engine),
     ReadSecrets: (body) => readSecretsOrConfigs(engine, 'secrets', body),
     ReadServiceTasks: (body) => readServiceTasks(engine, body),

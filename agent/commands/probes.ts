@@ -24,5 +24,7 @@ export async function probePorts(
   body: CommandBodyOf<'SendProbes'>,
 ): Promise<ResultOf<'SendProbes'>> {
   const probes = body.probes.map((probe) => ({ ...probe, source: probe.source ?? null }));
-  return { outcomes: await network.sendProbes({ nonce: body.nonce, probes, timeoutMs: body.timeoutMs }) };
+  const outcomes = await network.sendProbes({ nonce: body.nonce, probes, timeoutMs: body.timeoutMs });
+  if (!body.sourceProbe) return { outcomes };
+  return { outcomes, connection: await network.connectToPeer(body.sourceProbe) };
 }

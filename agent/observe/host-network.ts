@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
+import type { PeerConnection } from '../../protocol/results/probes.ts';
 import { sendProbes } from '../commands/probe-send.ts';
 import { isGossipListening, sharesEngineNetwork } from './engine-network.ts';
 import { findInterface, readMtu } from './interface-mtu.ts';
@@ -13,7 +14,7 @@ import {
   type ConnectionPorts,
   connectToPeer,
   listPeerAddresses,
-  type PeerConnection,
+  type SourceProbe,
 } from './source-address.ts';
 
 export type Burst = CommandBodyOf<'SendDatagrams'>;
@@ -31,7 +32,7 @@ export type HostNetwork = {
   sendBurst(burst: Burst): Promise<void>;
   sendProbes: typeof sendProbes;
   /** Returns null if the host lacks the source address or a route. */
-  connectToPeer(request: CommandBodyOf<'ConnectToPeer'>): Promise<PeerConnection | null>;
+  connectToPeer(request: SourceProbe): Promise<PeerConnection | null>;
   /** Lists the remote addresses of the TCP connections between two ports, on the host that has the address. */
   listPeerAddresses(address: string, ports: ConnectionPorts): Promise<string[]>;
 };

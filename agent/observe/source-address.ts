@@ -6,11 +6,11 @@ import { open } from 'node:fs/promises';
 import { connect, SocketAddress } from 'node:net';
 import { endianness } from 'node:os';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
-import type { ResultOf } from '../../protocol/results.ts';
-import { getUdpType } from '../commands/probe-wire.ts';
+import type { PeerConnection } from '../../protocol/results/probes.ts';
+import { findEndpointProblem, getUdpType } from '../commands/probe-wire.ts';
 
-export type PeerConnection = NonNullable<ResultOf<'ConnectToPeer'>['connection']>;
-export type ConnectionPorts = Pick<CommandBodyOf<'ReadPeerAddresses'>, 'port' | 'peerPort'>;
+export type SourceProbe = NonNullable<CommandBodyOf<'SendProbes'>['sourceProbe']>;
+export type ConnectionPorts = NonNullable<CommandBodyOf<'CountDatagrams'>['connection']>;
 
 /** This allows for one lost packet. */
 const connectTimeoutMs = 1_500;
@@ -30,12 +30,10 @@ async function findRouteSource(address: string, port: number): Promise<string> {
   }
 }
 
-/** Rejects with the system's error if there is no route. */
-export async function connectToPeer({
-  address,
-  port,
-  dataPathPort,
-}: CommandBodyOf<'ConnectToPeer'>): Promise<PeerConnection> {
+/** Rejects if the endpoint is invalid, or if there is no route. */
+export async function connectToPeer({ address, port, dataPathPort }: SourceProbe): Promise<PeerConnection> {
+  const problem = findEndpointProblem({ address, port });
+  if (problem !== null) throw new Error(problem);
   const routeSource = await findRouteSource(address, dataPathPort);
   const socket = connect({ host: address, port, localAddress: routeSource }).unref();
   socket.on('error', () => socket.destroy());

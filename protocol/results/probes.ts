@@ -31,22 +31,25 @@ const probeOutcome = z.object({
 });
 export type ProbeOutcome = z.infer<typeof probeOutcome>;
 
-/** The outcomes are in the order of the probes. */
-export const sendProbesResult = z.object({ outcomes: z.array(probeOutcome) });
+/** `localPort` is null if the peer did not accept the connection. */
+const peerConnection = z.object({ routeSource: ipAddress, localPort: z.nullable(z.number()) });
+export type PeerConnection = z.infer<typeof peerConnection>;
+
+export const sendProbesResult = z.object({
+  /** In the order of the probes. */
+  outcomes: z.array(probeOutcome),
+  /** The result of `sourceProbe`. Null if the host lacks the source address or a route. */
+  connection: z.nullish(peerConnection),
+});
 
 export const countDatagramsResult = z.object({
   /** Null if the agent is not in the network namespace that has the address, or cannot read its counters. */
   count: z.nullable(z.number()),
   /** The agent's monotonic clock at the time of the reading. */
   atMs: z.number(),
+  /** The remote addresses that match the command's `connection`. */
+  peerAddresses: z.optional(z.array(ipAddress)),
 });
-
-export const connectToPeerResult = z.object({
-  /** Null if the host lacks the source address or a route. `localPort` is null if the peer did not accept. */
-  connection: z.nullable(z.object({ routeSource: ipAddress, localPort: z.nullable(z.number()) })),
-});
-
-export const readPeerAddressesResult = z.object({ addresses: z.array(ipAddress) });
 
 export const readDataPathAddressesResult = z.object({ addresses: z.array(z.string()) });
 

@@ -1,5 +1,7 @@
 // Checks the source address of one direction of the data path. Docker lets the sender's route choose that address, and
 // stores the advertised one in the receiver's VXLAN table. Linux drops every frame for which they differ (vxlan_snoop).
+import { capabilities, listUnmetNeeds } from '../../../protocol/capabilities.ts';
+import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import type { Commands } from '../agents/commands.ts';
 import type { Host } from '../host.ts';
@@ -26,7 +28,8 @@ const connectTimeoutMs = 1_500;
 const unknown: SourceResult = { state: 'UNKNOWN' };
 const notContradicted: SourceResult = { state: 'NO_MISMATCH', isSeen: false };
 
-const allows = ({ report }: Host, command: string): boolean => report?.allow.includes(command) === true;
+const supports = ({ report }: Host, command: 'SendProbes' | 'CountDatagrams'): boolean =>
+  listUnmetNeeds(report, [command, capabilities.sourceProbes]).length === 0;
 
 const hasSeparateDataPath = ({ host, address }: DataPathMember): boolean =>
   address !== (host.report?.swarm?.nodeAddress ?? address);
@@ -36,24 +39,30 @@ export const createSourceCheck = (commands: Pick<Commands, 'read'>, addresses: D
   const lastSeen = new Map<string, string>();
   const toSeenKey = ({ host, address }: DataPathMember): string => `${host.report?.swarm?.nodeId} ${address}`;
 
+  /** No data is sent, so the nonce is not used. */
+  const sendProbes = ({ id }: Host, fields: Pick<CommandBodyOf<'SendProbes'>, 'probes' | 'sourceProbe'>) =>
+    commands
+      .read(
+        id,
+        { kind: 'SendProbes', nonce: 'none', timeoutMs: connectTimeoutMs, ...fields },
+        commandTimeoutMs,
+      )
+      .catch(ignoreFailure);
+
   const respondsToAdvertised = async ({ from, to }: SourceLink): Promise<boolean> => {
-    if (!allows(from.host, 'SendProbes')) return false;
     const probes = [
       { source: from.address, address: to.address, port: gossipPort, protocol: 'tcp' as const, greet: false },
     ];
-    const body = { kind: 'SendProbes', nonce: 'none', probes, timeoutMs: connectTimeoutMs } as const;
-    const response = await commands.read(from.host.id, body, commandTimeoutMs).catch(ignoreFailure);
+    const response = await sendProbes(from.host, { probes });
     return ['CONNECTED', 'REFUSED'].includes(response?.outcomes[0]?.outcome ?? '');
   };
 
   const compareAddresses = async (link: SourceLink): Promise<SourceResult> => {
     const { from, to, port: dataPathPort } = link;
     // Nothing could retest a stored fault of this sender, so it must be able to end.
-    if (!allows(from.host, 'ConnectToPeer')) return notContradicted;
-    const request = { source: from.address, address: to.address, port: gossipPort, dataPathPort };
-    const sent = await commands
-      .read(from.host.id, { kind: 'ConnectToPeer', ...request }, commandTimeoutMs)
-      .catch(ignoreFailure);
+    if (!supports(from.host, 'SendProbes')) return notContradicted;
+    const sourceProbe = { source: from.address, address: to.address, port: gossipPort, dataPathPort };
+    const sent = await sendProbes(from.host, { probes: [], sourceProbe });
     if (!sent?.connection) return unknown;
     const { routeSource, localPort } = sent.connection;
     const isRouteRight = routeSource === from.address;
@@ -66,15 +75,15 @@ export const createSourceCheck = (commands: Pick<Commands, 'read'>, addresses: D
     // A firewall may admit only the advertised addresses, and a host outside a swarm does not listen.
     if (localPort === null)
       return isRouteRight ? notContradicted : toMismatch(routeSource, await respondsToAdvertised(link));
-    const query = { address: to.address, port: gossipPort, peerPort: localPort };
-    const received = allows(to.host, 'ReadPeerAddresses')
+    const query = { address: to.address, connection: { port: gossipPort, peerPort: localPort } };
+    const received = supports(to.host, 'CountDatagrams')
       ? await commands
-          .read(to.host.id, { kind: 'ReadPeerAddresses', ...query }, commandTimeoutMs)
+          .read(to.host.id, { kind: 'CountDatagrams', ...query }, commandTimeoutMs)
           .catch(ignoreFailure)
       : null;
-    if (received?.addresses.includes(from.address)) return { state: 'NO_MISMATCH', isSeen: true };
+    if (received?.peerAddresses?.includes(from.address)) return { state: 'NO_MISMATCH', isSeen: true };
     // Only the receiver knows whether NAT turns a wrong address into the right one.
-    const [actual, ...others] = received?.addresses ?? [];
+    const [actual, ...others] = received?.peerAddresses ?? [];
     if (actual !== undefined && others.length === 0) return toMismatch(actual, true);
     return isRouteRight ? notContradicted : unknown;
   };

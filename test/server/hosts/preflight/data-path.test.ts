@@ -7,7 +7,7 @@ import {
 import { blameWrongSources } from '../../../../server/swarm/overlay/blame.ts';
 
 const [advertised, second, target, gateway] = ['10.0.0.1', '10.0.0.9', '10.0.0.2', '10.0.0.254'];
-const olderCommands = ['CountDatagrams', 'SendDatagrams', 'SendProbes', 'ReadDataPathAddresses'];
+const allow = ['CountDatagrams', 'SendDatagrams', 'SendProbes', 'ReadDataPathAddresses'];
 
 type Network = {
   routeSource?: string;
@@ -24,8 +24,8 @@ type Network = {
 const createProbe = (network: Network) => {
   const toEnd = (id: string, address: string, others: string[]) => {
     const addresses = [address, ...others].map((each) => ({ address: each, interface: 'eth0' }));
-    const allow = [...olderCommands, ...(network.older === id ? [] : ['ConnectToPeer', 'ReadPeerAddresses'])];
-    const report = { allow, addresses, swarm: { nodeId: id, nodeAddress: address } };
+    const capabilities = network.older === id ? [] : ['source-probes'];
+    const report = { allow, capabilities, addresses, swarm: { nodeId: id, nodeAddress: address } };
     return { host: { id, report }, address, mtu: 1_500, isGuessed: false };
   };
   const state = { count: 0, atMs: 0, inspectCount: 0 };
@@ -33,17 +33,15 @@ const createProbe = (network: Network) => {
     const { routeSource = advertised, seen = [routeSource], gossipFrom, revealed = [advertised] } = network;
     const isOpenFrom = (source: string): boolean => gossipFrom?.includes(source) ?? true;
     switch (body.kind) {
-      case 'ConnectToPeer':
-        return { connection: { routeSource, localPort: isOpenFrom(routeSource) ? 40_000 : null } };
-      case 'ReadPeerAddresses':
-        return { addresses: seen };
       case 'SendProbes':
+        if (body.sourceProbe)
+          return { connection: { routeSource, localPort: isOpenFrom(routeSource) ? 40_000 : null } };
         return { outcomes: [{ outcome: isOpenFrom(body.probes[0].source) ? 'CONNECTED' : 'SILENT' }] };
       case 'ReadDataPathAddresses':
         state.inspectCount += 1;
         return { addresses: revealed };
       case 'CountDatagrams':
-        return { count: state.count, atMs: ++state.atMs };
+        return { count: state.count, atMs: ++state.atMs, peerAddresses: body.connection && seen };
       default:
         if (network.hasArrived?.(body.bytes + 28) ?? true) state.count += body.count;
         return { error: null };
