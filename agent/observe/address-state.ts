@@ -4,7 +4,7 @@ import type { Clock } from '../../shared/clock.ts';
 import type { HostNetwork } from './host-network.ts';
 
 /** A DHCP client may remove an address for a moment, and a starting engine opens the port after its node is active. */
-export const addressGraceMs = 7_000;
+const addressGraceMs = 7_000;
 
 type Observation = { key: string; state: AddressState; hasListened: boolean; faultySinceMs: number | null };
 
