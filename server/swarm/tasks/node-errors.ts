@@ -11,6 +11,9 @@ export type NodeError = {
 const leftoverVxlanPattern = /error creating vxlan interface: file exists(?:: unknown)?\.?$/i;
 /** The engine names the folders of containers and layers after their ids, unlike any path that a service mounts. */
 const readOnlyFolderPattern = /^(?:mkdir|open) (\/\S+?)\/[0-9a-f]{64}\S*: read-only file system$/;
+/** Engine 20.10 says "volume path", and later ones say "volume root path" (moby volume/local, Create). */
+const readOnlyVolumesPattern =
+  /error while creating volume (?:root |data )?path '(\/[^']*\/volumes)\/[^']+': mkdir .+: read-only file system$/;
 
 /**
  * The engine moves each interface that it uses into the namespace of its network, so one that the host lists is a
@@ -28,12 +31,13 @@ export const findNodeError = (error: string): NodeError | null => {
         next: nextStep(`As root on ${node}, delete the leftover interfaces`, deleteLeftoversCommand),
       }),
     };
-  const [, folder] = readOnlyFolderPattern.exec(error) ?? [];
+  const [, volumesFolder] = readOnlyVolumesPattern.exec(error) ?? [];
+  const folder = volumesFolder ?? readOnlyFolderPattern.exec(error)?.[1];
   if (folder === undefined) return null;
   return {
-    blocksAllTasks: true,
+    blocksAllTasks: volumesFolder === undefined,
     explain: (node) => ({
-      summary: `Docker’s folder ${folder} on ${node} is read-only`,
+      summary: `Docker’s folder ${folder} on ${node} is read-only${volumesFolder ? ', so it cannot create volumes' : ''}`,
       next: nextStep(
         `If dmesg on ${node} shows disk errors, repair the file system first. As root there, make it writable`,
         sh`mount -o remount,rw "$(findmnt -fno TARGET -T ${folder})"`,

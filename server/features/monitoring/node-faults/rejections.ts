@@ -2,16 +2,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getImageRegistry } from '../../../../stack-file/registry.ts';
 import type { RegistryFault, RejectedTask } from '../../../swarm/clusters/health/node-faults.ts';
+import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
+import { matchesAllConstraints } from '../../../swarm/tasks/constraints.ts';
 import { findNodeError } from '../../../swarm/tasks/node-errors.ts';
 import { isPullError } from '../../../swarm/tasks/pull-error.ts';
-import { isKnownTaskError } from '../../../swarm/tasks/task-cause.ts';
 import type { Task } from '../../../swarm/tasks/tasks.ts';
+import { isRequirementError } from './requirement-errors.ts';
 
 const minRejections = 2;
-/** An error that Skep does not know may be that of one service. */
-const minServices = 2;
+/** An unknown error needs this many services that start elsewhere, or this many other nodes that start one service. */
+const minWitnesses = 2;
+/** A task that is older than this may have started before something broke for all nodes, such as a file server. */
+const maxWitnessAgeMs = 60_000;
 /** The engine also rejects tasks for a moment while it removes a network. */
 const confirmAfterMs = 15_000;
 /** Unconfirmed rejections that are further apart than this have no common cause. */
@@ -24,8 +28,12 @@ export type Rejection = RejectedTask & {
   count: number;
   firstAtMs: number;
   lastAtMs: number;
-  /** Null once a task like the rejected one has started on another node. */
-  unproven: { rollout: string; spec: Task['spec'] } | null;
+  /** What makes another task like the rejected one. It is null for a rejection that an earlier process confirmed. */
+  origin: { rollout: string; spec: Task['spec']; firstCreatedAt: string } | null;
+  /** A task like the rejected one has started on another node. */
+  startsElsewhere: boolean;
+  /** Several other nodes have just started such a task, and none has rejected one. */
+  failsAlone: boolean;
   isConfirmed: boolean;
   /** When the registry was last tested for it. */
   testedAtMs?: number;
@@ -34,17 +42,13 @@ export type Rejection = RejectedTask & {
 /** By the id of the service. */
 export type NodeRejections = Map<string, Rejection>;
 
-/** The node lacks something that only some services need. */
-const requirementPattern =
-  /invalid mount config|error mounting|platform|exec format|volume|plugin|device driver|already allocated/i;
-
 /** Whether the node may be why the task did not start. A full disk has its own watcher. */
 export const isRejection = (task: Task): boolean => {
   const error = task.error?.trim();
   if (!error || !hasFailed(task)) return false;
   if (task.state !== 'REJECTED' && !error.startsWith('starting container failed')) return false;
   if (findNodeError(error) || isPullError(error)) return true;
-  return !(isKnownTaskError(error) || requirementPattern.test(error));
+  return !isRequirementError(error);
 };
 
 const hasStarted = ({ state, startedAt, error }: Task): boolean =>
@@ -73,7 +77,10 @@ export const addRejection = (
     before?.image === task.image &&
     isPullError(before.error) === isPullError(error) &&
     (findNodeError(before.error) === null) === (findNodeError(error) === null);
-  if (before && (before.isConfirmed || (isRepeated && (before.unproven?.rollout ?? rollout) === rollout))) {
+  if (
+    before &&
+    (before.isConfirmed || (isRepeated && (before.startsElsewhere || before.origin?.rollout === rollout)))
+  ) {
     before.count += 1;
     before.lastAtMs = nowMs;
     if (isNewer(task, before)) before.createdAt = task.createdAt;
@@ -87,7 +94,9 @@ export const addRejection = (
     count: 1,
     firstAtMs: nowMs,
     lastAtMs: nowMs,
-    unproven: { rollout, spec: task.spec },
+    origin: { rollout, spec: task.spec, firstCreatedAt: task.createdAt },
+    startsElsewhere: false,
+    failsAlone: false,
     isConfirmed: false,
   });
 };
@@ -113,13 +122,26 @@ export const noteStartsElsewhere = (
   service: Service,
   tasks: readonly Task[],
 ): void => {
-  const { unproven } = rejection;
-  if (unproven?.rollout !== identifyRollout(service)) return;
+  const { origin, error } = rejection;
+  // Another node may have had the image already.
+  if (isPullError(error) || origin?.rollout !== identifyRollout(service)) return;
   const updatedAtMs = service.updateStatus?.startedAt?.getTime() ?? 0;
   const isAlike = (task: Task): boolean =>
-    Date.parse(task.createdAt) >= updatedAtMs && isDeepStrictEqual(task.spec, unproven.spec);
-  if (tasks.some((task) => task.nodeId !== nodeId && hasStarted(task) && isAlike(task)))
-    rejection.unproven = null;
+    Date.parse(task.createdAt) >= updatedAtMs && isDeepStrictEqual(task.spec, origin.spec);
+  const others = tasks.filter((task) => task.nodeId !== nodeId && isAlike(task));
+  const recent = others.filter(
+    ({ createdAt }) => Date.parse(createdAt) >= Date.parse(origin.firstCreatedAt) - maxWitnessAgeMs,
+  );
+  const witnessIds = new Set(recent.filter(hasStarted).map((task) => task.nodeId));
+  rejection.startsElsewhere ||= others.some(hasStarted);
+  rejection.failsAlone = witnessIds.size >= minWitnesses && !recent.some(isRejection);
+};
+
+/** An unknown error may be a requirement after all. Once its service avoids the node, no task could disprove it. */
+export const removeAvoided = (rejections: NodeRejections, service: Service, node: NodeObservation): void => {
+  const error = rejections.get(service.id)?.error;
+  if (error === undefined || findNodeError(error) || isPullError(error)) return;
+  if (!matchesAllConstraints(service.constraints, node)) rejections.delete(service.id);
 };
 
 export const isRepeated = ({ count }: Rejection): boolean => count >= minRejections;
@@ -132,7 +154,7 @@ export const needsRegistry = ({ error, image }: RejectedTask, registry: Registry
 
 /**
  * Confirms the rejections that are the node's fault, and forgets old ones that are not. One service is enough if
- * its error or a test of the registry proves the cause.
+ * its error or a test of the registry proves the cause, or if this node alone rejects it.
  * @returns the confirmed ones.
  */
 export const confirmRejections = (
@@ -145,14 +167,25 @@ export const confirmRejections = (
   const lasting = [...rejections.values()].filter(
     (rejection) => isRepeated(rejection) && nowMs - rejection.firstAtMs >= confirmAfterMs,
   );
-  const proven = lasting.filter((item) => findNodeError(item.error) || needsRegistry(item, registry));
-  const startedElsewhere = lasting.filter(({ error, unproven }) => !isPullError(error) && unproven === null);
-  for (const rejection of [...proven, ...(startedElsewhere.length >= minServices ? startedElsewhere : [])])
+  const proven = lasting.filter(
+    (item) => item.failsAlone || findNodeError(item.error) || needsRegistry(item, registry),
+  );
+  const startedElsewhere = lasting.filter(
+    ({ error, startsElsewhere }) => !isPullError(error) && startsElsewhere,
+  );
+  for (const rejection of [...proven, ...(startedElsewhere.length >= minWitnesses ? startedElsewhere : [])])
     rejection.isConfirmed = true;
   return [...rejections.values()].filter(({ isConfirmed }) => isConfirmed);
 };
 
 export const restoreRejections = (tasks: readonly RejectedTask[], nowMs: number): NodeRejections => {
-  const restored = { count: minRejections, firstAtMs: nowMs, lastAtMs: nowMs, unproven: null };
+  const restored = {
+    count: minRejections,
+    firstAtMs: nowMs,
+    lastAtMs: nowMs,
+    origin: null,
+    startsElsewhere: true,
+    failsAlone: false,
+  };
   return new Map(tasks.map((task) => [task.serviceId, { ...task, ...restored, isConfirmed: true }]));
 };

@@ -16,6 +16,7 @@ import {
   type NodeRejections,
   needsRegistry,
   noteStartsElsewhere,
+  removeAvoided,
   removeDisproved,
   restoreRejections,
 } from './rejections.ts';
@@ -83,7 +84,7 @@ export const createRejectionTracker = (
     }
     for (const [nodeId, { rejections }] of suspects) {
       const rejection = rejections.get(service.id);
-      if (rejection && !isPullError(rejection.error)) noteStartsElsewhere(rejection, nodeId, service, tasks);
+      if (rejection) noteStartsElsewhere(rejection, nodeId, service, tasks);
     }
   };
 
@@ -96,8 +97,12 @@ export const createRejectionTracker = (
       if (tasks !== knownTasks?.get(service.id)) readService(cluster, service, tasks);
     });
     knownTasks = current;
-    for (const { rejections } of suspects.values())
-      for (const serviceId of rejections.keys()) if (!current.has(serviceId)) rejections.delete(serviceId);
+    for (const [nodeId, { rejections }] of suspects)
+      for (const serviceId of rejections.keys()) {
+        const [service, node] = [state.service(clusterId, serviceId), cluster.nodes.get(nodeId)];
+        if (!service) rejections.delete(serviceId);
+        else if (node) removeAvoided(rejections, service, node);
+      }
   };
 
   /** Without an agent that reports restarts, only the node's absence shows one. */

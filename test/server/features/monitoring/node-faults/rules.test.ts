@@ -6,15 +6,18 @@ import {
   isRejection,
   type NodeRejections,
   noteStartsElsewhere,
+  removeAvoided,
   removeDisproved,
 } from '../../../../../server/features/monitoring/node-faults/rejections.ts';
 import { isDiskFull } from '../../../../../server/features/monitoring/node-faults/track-disks.ts';
 import { Failure } from '../../../../../server/platform/failure.ts';
 import type { RegistryFault } from '../../../../../server/swarm/clusters/health/node-faults.ts';
+import type { NodeObservation } from '../../../../../server/swarm/clusters/observe/observation.ts';
 import {
   classifyRegistryError,
   explainRegistryError,
 } from '../../../../../server/swarm/registries/read-image.ts';
+import { findNodeError } from '../../../../../server/swarm/tasks/node-errors.ts';
 import type { Task } from '../../../../../server/swarm/tasks/tasks.ts';
 import { at } from '../../../../support/at.ts';
 import { buildService, parseHistory, type ServiceOptions } from '../../../../support/task-history.ts';
@@ -22,6 +25,8 @@ import { buildService, parseHistory, type ServiceOptions } from '../../../../sup
 const vxlan =
   'network sandbox join failed: subnet sandbox join failed for "10.0.3.0/24": error creating vxlan interface: file exists';
 const readOnly = `mkdir /var/lib/docker/containers/${'ab'.repeat(32)}: read-only file system`;
+const volume = '/var/lib/docker/volumes/data';
+const readOnlyVolumes = `create data: error while creating volume root path '${volume}': mkdir ${volume}: read-only file system`;
 const unknown = 'invalid pool request: Pool overlaps with other one on this address space';
 const image = 'registry.test/app:1';
 const noImage = `No such image: ${image}`;
@@ -80,6 +85,134 @@ describe('rejected tasks', () => {
     expect(isRejection(buildTask(state, 0, { error }))).toBe(expected);
   });
 
+  const runc =
+    'OCI runtime create failed: runc create failed: unable to start container process: error during container init';
+
+  it.each([
+    readOnlyVolumes,
+    `create data: error while creating volume root path '${volume}': mkdir ${volume}: input/output error`,
+    `create data: error while creating volume root path '${volume}': mkdir ${volume}: operation not permitted`,
+    `create data: error while persisting volume options: open ${volume}/opts.json: disk quota exceeded`,
+    `failed to populate volume: lstat ${volume}/_data: structure needs cleaning`,
+    'create data: error setting volume metadata: database not open',
+    `${runc}: error mounting "cgroup" to rootfs at "/sys/fs/cgroup": invalid argument: unknown`,
+    `${runc}: error mounting "/var/lib/docker/containers/${'ab'.repeat(32)}/resolv.conf" to rootfs at "/etc/resolv.conf": no such file or directory: unknown`,
+    'failed to create task for container: failed to start shim: no runtime plugin registered',
+  ])('may be the fault of their node with "%s"', (error) => {
+    expect(isRejection(buildTask('rejected', 0, { error }))).toBe(true);
+  });
+
+  it.each([
+    'create data: invalid option: "typ"',
+    'create data: missing required option: "device"',
+    'create data: quota size requested but no quota support',
+    'create a: volume name is too short, names should be at least two alphanumeric characters',
+    'create my/data: "my/data" includes invalid characters for a local volume name, only "[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed',
+    `error while mounting volume '${volume}/_data': failed to mount local volume: mount :/export:${volume}/_data, data: addr=192.0.2.1,vers=9: invalid argument`,
+    `error while mounting volume '${volume}/_data': error resolving passed in network volume address: lookup nas: no such host`,
+    'create data: VolumeDriver.Create: volume is attached to another instance',
+    'get data: error while checking if volume "data" exists in driver "ebs": Post "http://plugin/VolumeDriver.Get": EOF',
+    'create data: error looking up volume plugin ebs: plugin ebs found but disabled',
+    'error looking up logging plugin loki: plugin "loki" not found',
+    `cannot access path ${volume}/_data/logs: lstat ${volume}/_data/logs: no such file or directory`,
+    'Duplicate mount point: /data',
+    'invalid mount config for type "bind": stat /mnt/nas: stale NFS file handle',
+    "error while creating mount source path '/srv/data': mkdir /srv/data: read-only file system",
+    `${runc}: error mounting "/srv/app.conf" to rootfs at "/etc/app/app.conf": read-only file system: unknown`,
+    'could not select device driver "" with capabilities: [[gpu]]',
+    'image operating system "windows" cannot be used on this platform',
+  ])('are the service’s own matter with "%s"', (error) => {
+    expect(isRejection(buildTask('rejected', 0, { error }))).toBe(false);
+  });
+
+  it.each([
+    readOnlyVolumes,
+    `create data: error while creating volume path '${volume}/_data': mkdir ${volume}: read-only file system`,
+  ])('name the folder of volumes for "%s"', (error) => {
+    const { summary, next } = findNodeError(error)?.explain('w1') ?? expect.fail();
+    expect(summary).toBe(
+      'Docker’s folder /var/lib/docker/volumes on w1 is read-only, so it cannot create volumes',
+    );
+    expect(next.command).toContain('-T /var/lib/docker/volumes)');
+  });
+
+  it.each<[string, string, others: [state: string, seconds: number, nodeId: string][], string[]]>([
+    [
+      'two other nodes start it',
+      unknown,
+      [
+        ['running', 100, 'n1'],
+        ['running', 100, 'n2'],
+      ],
+      ['s'],
+    ],
+    [
+      'only one other node starts it',
+      unknown,
+      [
+        ['running', 100, 'n1'],
+        ['running', 101, 'n1'],
+      ],
+      [],
+    ],
+    [
+      'the others started it long before',
+      unknown,
+      [
+        ['running', 0, 'n1'],
+        ['running', 0, 'n2'],
+      ],
+      [],
+    ],
+    [
+      'a further node rejects it',
+      unknown,
+      [
+        ['running', 100, 'n1'],
+        ['running', 100, 'n2'],
+        ['rejected', 100, 'n3'],
+      ],
+      [],
+    ],
+    [
+      'all nodes reject it',
+      unknown,
+      [
+        ['rejected', 100, 'n1'],
+        ['rejected', 100, 'n2'],
+      ],
+      [],
+    ],
+    [
+      'the others may have had its image',
+      noImage,
+      [
+        ['running', 100, 'n1'],
+        ['running', 100, 'n2'],
+      ],
+      [],
+    ],
+  ])('of one service, if %s', (_, error, others, expected) => {
+    const rejections = reject(error, ['s'], { startsElsewhere: false });
+    const tasks = others.map(([state, seconds, nodeId]) =>
+      buildTask(state, seconds, { nodeId, error: state === 'rejected' ? error : null }),
+    );
+    noteStartsElsewhere(rejections.get('s') ?? expect.fail(), 'n0', buildService({}), tasks);
+    expect(confirm(rejections)).toEqual(expected);
+  });
+
+  it.each([
+    [unknown, 'node.hostname!=w1', false],
+    [unknown, 'node.hostname!=w2', true],
+    [readOnlyVolumes, 'node.hostname!=w1', true],
+  ])('with "%s" on w1 outlast the constraint %s: %s', (error, constraint, expected) => {
+    const rejections = reject(error, ['s']);
+    removeAvoided(rejections, { ...buildService({}), constraints: [constraint] }, {
+      hostname: 'w1',
+    } as NodeObservation);
+    expect(rejections.has('s')).toBe(expected);
+  });
+
   it('with an unknown error need two services that start elsewhere', () => {
     expect(confirm(reject(unknown, ['a', 'b']))).toEqual(['a', 'b']);
     expect(confirm(reject(unknown, ['a']))).toEqual([]);
@@ -96,11 +229,14 @@ describe('rejected tasks', () => {
     expect(confirm(reject(unknown, ['a', 'b'], { service: { update: ['paused', 50] } }))).toEqual([]);
   });
 
-  it.each([vxlan, readOnly])('need only one service with "%s", but must repeat and last', (error) => {
-    expect(confirm(reject(error, ['a'], { startsElsewhere: false }))).toEqual(['a']);
-    expect(confirm(reject(error, ['a', 'b'], { count: 1 }))).toEqual([]);
-    expect(confirm(reject(error, ['a', 'b']), null, 5_000)).toEqual([]);
-  });
+  it.each([vxlan, readOnly, readOnlyVolumes])(
+    'need only one service with "%s", but must repeat and last',
+    (error) => {
+      expect(confirm(reject(error, ['a'], { startsElsewhere: false }))).toEqual(['a']);
+      expect(confirm(reject(error, ['a', 'b'], { count: 1 }))).toEqual([]);
+      expect(confirm(reject(error, ['a', 'b']), null, 5_000)).toEqual([]);
+    },
+  );
 
   it('without their image count only if the node cannot reach that registry', () => {
     expect(confirm(reject(noImage, ['a', 'b']))).toEqual([]);
@@ -122,6 +258,7 @@ describe('rejected tasks', () => {
     ['a task that is being prepared', vxlan, buildTask('preparing', 200, { serviceId: 'a' }), ['a', 'b']],
     ['a task that may use another network', vxlan, buildTask('running', 200), ['a', 'b']],
     ['any task, if the folder was read-only', readOnly, buildTask('running', 200), []],
+    ['a task that may need no volume', readOnlyVolumes, buildTask('running', 200), ['a', 'b']],
     ['a task with the image', noImage, buildTask('running', 200), []],
     ['an older image', noImage, buildTask('running', 200, { serviceId: 'a', image: 'app:0' }), ['a', 'b']],
   ])('after the start of %s', (_, error, task, expected) => {
