@@ -233,6 +233,8 @@ export const commands = {
     paths: resourceListSchema,
     images: resourceListSchema,
     networks: z.nullish(resourceListSchema),
+    /** The images of tasks, with or without a digest, whose pulls to report. */
+    pulls: z.nullish(resourceListSchema),
   }),
   /** Estimates the sizes of the containers' logs, which can take a minute. */
   ReadLogSizes: defineCommand('read', 'disk', {}),

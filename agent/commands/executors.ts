@@ -19,6 +19,7 @@ import type { ExecutionResult } from './completion.ts';
 import { countDatagrams, createDatagramSender, readDataPathAddresses } from './data-path.ts';
 import { createDiskReader, freeDisk, readRemovable } from './disk.ts';
 import { CommandFailure } from './failure.ts';
+import { readImagePulls } from './image-pulls.ts';
 import { readLocalResources } from './local-resources.ts';
 import { createLogSizeReader } from './log-sizes.ts';
 import { initSwarm, joinSwarm, leaveSwarm, recoverSwarm, unlockSwarm } from './membership.ts';
@@ -147,7 +148,10 @@ export function createExecute({
     ReadDisk: readDiskOnce,
     ReadImage: (body) => readImage(engine, body),
     ReadJoinToken: (body) => readJoinToken(engine, body),
-    ReadLocalResources: (body) => readLocalResources(engine, body, hostRoot),
+    ReadLocalResources: async (body) => ({
+      ...(await readLocalResources(engine, body, hostRoot)),
+      ...(body.pulls && { pulls: await readImagePulls(engine, body.pulls, hostRoot, clock.now()) }),
+    }),
     ReadLogSizes: createLogSizeReader(engine),
     ReadNetworks: (body) => readNetworks(engine, body),
     ReadOverlayState: (body) => readOverlayState(engine, body),

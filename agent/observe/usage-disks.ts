@@ -81,6 +81,16 @@ export async function readVolumeDisk(
   return disk?.blocks ? disk : null;
 }
 
+/** Reads the free space of each disk to which a pull writes. Returns an empty list unless the agent sees them all. */
+export async function readImageDisks(info: EngineInfo, hostRoot: string, statfs: Statfs): Promise<number[]> {
+  const readFreeBytes = async (folder: DataFolder): Promise<number> => {
+    const { blocks, bsize, bavail } = await statDataFolder(folder, hostRoot, statfs);
+    return blocks > 0 ? bavail * bsize : Number.NaN;
+  };
+  const amounts = await Promise.all(listDataFolders(info, hostRoot).map(readFreeBytes)).catch(() => []);
+  return amounts.every(Number.isFinite) ? amounts : [];
+}
+
 /** Reads space and inode usage, each from the disk where it is highest. It never rejects. */
 export async function readDisks(info: EngineInfo, hostRoot: string, statfs: Statfs): Promise<DiskReading> {
   const disks: StatsFs[] = [];

@@ -28,9 +28,10 @@ export const replayRaftEvents = (cluster: Cluster, engine: Engine): void => {
 };
 
 /**
- * Container events are local to the engine that runs the container. All other events come from the managers.
+ * The events of containers and images are local to their engine. All other events come from the managers.
  */
-export const getEventScope = ({ type }: SwarmEvent): string => (type === 'container' ? 'local' : 'swarm');
+export const getEventScope = ({ type }: SwarmEvent): string =>
+  type === 'container' || type === 'image' ? 'local' : 'swarm';
 
 /**
  * Formats an event as a line of JSON. The time is appended by hand, because it has more digits than a

@@ -273,6 +273,8 @@ export type Engine = {
   demotionDelayMs: number;
   /** An injected fault: the error with which the engine rejects every new task. */
   taskError: string | undefined;
+  /** Unless this is set, tasks start without a pull. */
+  pulls: 'working' | 'stalled' | undefined;
   /** The error of the last attempt to start as a manager. The engine keeps retrying. */
   startError: string;
   readonly feed: EventFeed;

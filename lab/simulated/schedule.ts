@@ -18,7 +18,7 @@ import {
 import { hasAddressFor } from './network-routes.ts';
 import { canKeepRunningOn, canStartOn, chooseNode, dropOlderTasks, hasMemoryFor } from './placement.ts';
 import { scheduleTransition } from './postpone.ts';
-import { createTaskVolumes, findRejection } from './prepare-task.ts';
+import { createTaskVolumes, findRejection, startPull } from './prepare-task.ts';
 import {
   awaitsReplacement,
   delayStart,
@@ -119,6 +119,7 @@ export const killContainer = (world: World, engine: Engine, id: string, signal: 
 /** @param delayMs the delay of the restart policy, which the task spends waiting on its node. */
 const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, delayMs = 0): void => {
   task.nodeId = node.id;
+  if (startPull(world, cluster, task, node, () => startTask(world, cluster, task, node, delayMs))) return;
   task.isDelayed ||= delayMs > 0;
   const waitingState = task.isDelayed ? 'ready' : 'assigned';
   const isStillDesired = (state: string): boolean => task.state === state && task.desiredState === 'running';

@@ -48,6 +48,8 @@ export type SimulatedEngine = LabHost & {
   delayDemotions(ms: number): void;
   /** Rejects every new task with this error, until it is called without one. */
   rejectTasks(error?: string): void;
+  /** Makes new tasks pull an image that the engine lacks. They stay in `preparing` while pulls are stalled. */
+  setPulls(pulls: Engine['pulls']): void;
   /** Expires the node's certificate, so that its swarm component stops and it cannot reach other nodes. */
   expireCertificate(): void;
   /** Stops the engine's swarm component with this error, as `expireCertificate` does. */
@@ -163,6 +165,7 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   managerPortRule: undefined,
   demotionDelayMs: 0,
   taskError: undefined,
+  pulls: undefined,
   startError: '',
   daemonSetting: undefined,
   feed: createEventFeed(),
@@ -291,6 +294,9 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     },
     rejectTasks: (error) => {
       engine.taskError = error;
+    },
+    setPulls: (pulls) => {
+      engine.pulls = pulls;
     },
     delayDemotions: (ms) => {
       engine.demotionDelayMs = ms;

@@ -120,4 +120,15 @@ export const readLocalResourcesResult = z.object({
   images: z.array(z.object({ name: z.string(), isFromRegistry: z.nullable(z.boolean()) })),
   /** The requested ids that the engine lists. Agents up to 0.2.0 omit this. */
   networks: z.nullish(z.array(z.string())),
+  /** Present only if it was requested. Agents up to 0.6.0 omit this. */
+  pulls: z.nullish(
+    z.object({
+      /** `pulledAtMs`: when its last pull ended, since the Unix epoch. Null if the engine's recent events have none. */
+      images: z.array(
+        z.object({ name: z.string(), isPresent: z.boolean(), pulledAtMs: z.nullable(z.number()) }),
+      ),
+      /** The free space of each disk to which a pull writes. It is empty if the agent cannot see them. */
+      freeBytes: z.array(z.number()),
+    }),
+  ),
 });

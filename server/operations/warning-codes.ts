@@ -44,7 +44,8 @@ export const warningCodes = {
   DEPLOYMENT_RUNNING:
     'A deployment or update is running, and may fail if the drain stops one of its new tasks.',
   DEPLOY_KEY_NEEDED: 'The repository can be fetched once you add its deploy key on the git server.',
-  DESTINATION_IMPAIRED: 'Tasks may move to a node that rejects tasks or whose disk is full.',
+  DESTINATION_IMPAIRED:
+    'Tasks may move to a node that rejects tasks, cannot pull images, or has a full disk.',
   ENDS_OTHER_REQUEST: 'Someone else wants the node drained or paused, and its activation ends that request.',
   ENGINE_FAULT: 'The version of the engine has a known fault.',
   ENGINE_NOT_SEEN: 'The agent last reported another engine, so the host may return to quarantine.',

@@ -66,7 +66,7 @@ const warnAboutFaultyNodes = (
   const drainedIds = new Set(batches.length === 1 ? batches.flat().map(({ id }) => id) : []);
   const faulty = [...(clusters.find(clusterId)?.nodes.values() ?? [])].filter(
     ({ id, availability, status, faults }) =>
-      (faults?.tasks || faults?.disk) &&
+      (faults?.tasks || faults?.pull || faults?.disk) &&
       availability === 'ACTIVE' &&
       status.state === 'READY' &&
       !drainedIds.has(id),

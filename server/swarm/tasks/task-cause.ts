@@ -312,8 +312,8 @@ const explainWaitingTask = (
       return toCause([
         `its image, volumes and networks are being prepared on ${node}`,
         nextStep(
-          `If it takes long, pull the image on ${node} to see why`,
-          sh`docker pull ${image ?? 'IMAGE'}`,
+          `If it takes long, watch the pull on ${node} for 30 seconds`,
+          sh`timeout 30 docker pull ${image ?? 'IMAGE'}`,
         ),
       ]);
     case 'READY':

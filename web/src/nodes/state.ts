@@ -27,6 +27,7 @@ const impairedLabels: typeof downLabels = {
   PATH_MTU_LOW: 'Loses large packets',
   SOURCE_ADDRESS_MISMATCH: 'Wrong source address',
   TASKS_REJECTED: 'Rejects tasks',
+  PULL_STALLED: 'Pull stalled',
   DISK_FULL: 'Disk full',
 };
 

@@ -81,6 +81,11 @@ export const createRegistryTester = ({
       const lookup = await lookUp(host, image);
       return lookup.result === 'UNREACHABLE' ? { image, error: lookup.error } : null;
     },
+    /** Returns false if the node cannot be tested. */
+    isUnreachable: async (nodeId: string, image: string): Promise<boolean> => {
+      const host = findTestableHost(nodeId);
+      return host !== null && (await lookUpOnPeer(host, image)).result === 'UNREACHABLE';
+    },
     hasRecovered: async (nodeId: string, { image }: RegistryFault): Promise<boolean> => {
       const host = findTestableHost(nodeId);
       return host !== null && !['UNREACHABLE', 'INCONCLUSIVE'].includes((await lookUp(host, image)).result);

@@ -1,4 +1,4 @@
-// Stores the faults of nodes whose disk is full or that reject tasks. They make the nodes' health IMPAIRED.
+// Stores the faults of nodes with a full disk, rejected tasks or a stalled pull. They make the nodes' health IMPAIRED.
 import { createLoop } from '../../../platform/loop.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
@@ -7,13 +7,14 @@ import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { Stop } from '../../deps.ts';
 import { createRegistryTester } from './test-registry.ts';
 import { createDiskTracker, type DiskDeps, type DiskTracker } from './track-disks.ts';
+import { createPullTracker, type PullTracker } from './track-pulls.ts';
 import { createRejectionTracker, type RejectionTracker } from './track-rejections.ts';
 
 /** Docker keeps five tasks of each slot, and replaces a rejected one after five seconds by default. */
 const intervalMs = 3_000;
 
 type Deps = DiskDeps & Pick<ClusterDeps, 'clusters' | 'commands' | 'log'> & { state: SwarmState };
-type Trackers = { disks: DiskTracker; rejections: RejectionTracker };
+type Trackers = { disks: DiskTracker; rejections: RejectionTracker; pulls: PullTracker };
 
 export const watchNodeFaults = (deps: Deps): Stop => {
   const { clusters, state, clock, log } = deps;
@@ -24,13 +25,18 @@ export const watchNodeFaults = (deps: Deps): Stop => {
     onError: (err) => log.error({ err }, 'the faults of nodes could not be stored'),
     clock,
   });
-  const unsubscribe = state.onChange((id) => trackersByCluster.get(id)?.rejections.noteChange());
+  const unsubscribe = state.onChange((id) => {
+    const trackers = trackersByCluster.get(id);
+    trackers?.rejections.noteChange();
+    trackers?.pulls.noteChange();
+  });
   clusters.onForgotten((id) => void trackersByCluster.delete(id));
 
   const update = async (cluster: Cluster): Promise<void> => {
     const trackers = trackersByCluster.get(cluster.id) ?? {
       disks: createDiskTracker(deps),
       rejections: createRejectionTracker({ ...deps, registryTester }, cluster),
+      pulls: createPullTracker({ ...deps, registryTester }),
     };
     trackersByCluster.set(cluster.id, trackers);
     const [diskFaults, taskFaults] = [
@@ -39,6 +45,7 @@ export const watchNodeFaults = (deps: Deps): Stop => {
     ];
     await storeNodeFaults(clusters, cluster.id, 'disk', diskFaults);
     await storeNodeFaults(clusters, cluster.id, 'tasks', taskFaults);
+    await storeNodeFaults(clusters, cluster.id, 'pull', trackers.pulls.update(cluster));
   };
 
   loop.start(async () => {

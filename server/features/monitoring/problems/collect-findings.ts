@@ -75,6 +75,7 @@ import { detectDatabaseDamage, detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
 import { detectSplitVolumes } from './detect-split-volumes.ts';
 import { addCopyFindings } from './detect-stale-data.ts';
+import { detectStalledPull } from './detect-stalled-pull.ts';
 import type { StandbyDetector } from './detect-standby.ts';
 import { detectSuspendedEnrolments } from './detect-suspended-enrolments.ts';
 import { detectSyncDrift } from './detect-sync-drift.ts';
@@ -218,6 +219,7 @@ export const createFindingCollector = (
         findings.push(
           ...detectCopiedNode(cluster, node, hosts, connectionGraceMs),
           ...detectRejections(sources, cluster, node),
+          ...detectStalledPull(hosts, cluster, node),
           ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (explanation, isCutOff) => {
             const withPause = addPauseForPinnedTasks(state, cluster, node, explanation, isCutOff);
             return isCutOff ? addCutOffWriters(sources, cluster.id, node, withPause) : withPause;

@@ -9,6 +9,7 @@ import { hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import { explainRejections, isDataPlaneError } from '../../../swarm/tasks/explain-rejections.ts';
 import type { Task } from '../../../swarm/tasks/tasks.ts';
+import { mayWaitForImage } from '../node-faults/pulls.ts';
 import { isRejection } from '../node-faults/rejections.ts';
 import { getAddressProblemId } from './detect-addresses.ts';
 import { type DetectedProblem, getTopicProblemId } from './problem.ts';
@@ -62,12 +63,23 @@ const findCauseId = ({ hosts }: Deps, { nodes }: Cluster, task: Task): string | 
   return isListed && isRejection(task) ? getTopicProblemId('TASKS_REJECTED', node.id) : null;
 };
 
+const findStalledPullId = ({ nodes }: Cluster, tasks: readonly Task[]): string | null => {
+  const stalled = tasks.find(
+    (task) => mayWaitForImage(task) && nodes.get(task.nodeId ?? '')?.faults?.pull !== undefined,
+  );
+  return stalled?.nodeId ? getTopicProblemId('PULL_STALLED', stalled.nodeId) : null;
+};
+
 /** A service that has last failed in another way has a problem of its own. */
 export const linkToNodeFault = (deps: Deps, cluster: Cluster, finding: DetectedProblem): DetectedProblem => {
-  const [lastFailed] = deps.state
-    .tasks(cluster.id, finding.subject.id)
+  if (finding.unavailableNodeIds) return finding;
+  const tasks = deps.state.tasks(cluster.id, finding.subject.id);
+  const [lastFailed] = tasks
     .filter(hasFailed)
     .sort((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt));
-  const causedBy = lastFailed && !finding.unavailableNodeIds && findCauseId(deps, cluster, lastFailed);
+  const isWaiting = finding.kind === 'TASKS_MISSING' || finding.kind === 'UPDATE_STUCK';
+  const causedBy =
+    (isWaiting && findStalledPullId(cluster, tasks)) ||
+    (lastFailed && findCauseId(deps, cluster, lastFailed));
   return causedBy ? { causedBy, ...finding } : finding;
 };

@@ -71,6 +71,7 @@ export const problemKinds = {
   NODE_FLAPPING: 'A node goes Down and comes back again and again.',
   NODE_DISCONNECTED: 'The managers do not know the state of a node, or cannot reach another manager.',
   TASKS_REJECTED: 'A node is Ready, but keeps rejecting tasks because of a fault of its own.',
+  PULL_STALLED: 'A node’s download of an image makes no progress, although another node pulled it at once.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
   NODE_COPIED: 'Several hosts run the same node, because one was cloned. Its tasks run on each.',
   EPHEMERAL_REMOVAL_PAUSED:

@@ -58,6 +58,7 @@ export const getHealthDelayMs = (
     case 'PATH_MTU_LOW':
     case 'SOURCE_ADDRESS_MISMATCH':
     case 'TASKS_REJECTED':
+    case 'PULL_STALLED':
     case 'DISK_FULL':
     case null:
       return 0;

@@ -33,11 +33,15 @@ export type TaskFault = Fault<'TASKS_REJECTED'> & {
   engineRun: { bootId: string; marker?: string | undefined } | null;
 };
 
+/** `witness` is the hostname of a node that pulled the image at once. */
+export type PullFault = Fault<'PULL_STALLED'> & { image: string; witness: string };
+
 export type NodeFaults = {
   disk?: DiskFault;
   address?: AddressFault;
   network?: NetworkFault;
   tasks?: TaskFault;
+  pull?: PullFault;
 };
 
 /** A full disk or a broken network can be why tasks are rejected, so they come first. */
@@ -46,4 +50,5 @@ export const getMainFault = ({
   address,
   network,
   tasks,
-}: NodeFaults = {}): NodeFaults[keyof NodeFaults] => disk ?? address ?? network ?? tasks;
+  pull,
+}: NodeFaults = {}): NodeFaults[keyof NodeFaults] => disk ?? address ?? network ?? tasks ?? pull;

@@ -5,7 +5,7 @@ export const healthStates = {
   HEALTHY:
     'The managers list the node as Ready, and Skep knows of no fault of its engine, network, tasks or disk.',
   IMPAIRED:
-    'The node is Ready, but its overlay network is broken, it rejects tasks, its disk is full, it fails as a manager, or Skep cannot reach its engine.',
+    'The node is Ready, but its overlay network is broken, it cannot start tasks, its disk is full, it fails as a manager, or Skep cannot reach its engine.',
   DOWN: 'The node does not take part in the swarm.',
   UNKNOWN: 'Skep can confirm neither that the node works nor that it is down.',
 } as const;
@@ -36,6 +36,7 @@ export const healthCauses = {
   SOURCE_ADDRESS_MISMATCH:
     'overlay traffic between it and other nodes is dropped, because its source address is wrong',
   TASKS_REJECTED: 'it keeps rejecting tasks',
+  PULL_STALLED: 'its download of an image has stalled',
   DISK_FULL: 'the disk of its engine is full',
   LEFT_SWARM: 'its engine left the swarm',
   REJOINED: 'its host joined again as another node',

@@ -178,6 +178,8 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
       return { next: testPortsStep(member) };
     case 'TASKS_REJECTED':
       return { next: viewStep(`See why the tasks of ${name} fail`, skep.listNodeTasks(node.id)) };
+    case 'PULL_STALLED':
+      return { next: viewStep(`See which tasks wait on ${name}`, skep.listNodeTasks(node.id)) };
     case 'DISK_FULL':
       return { next: viewStep(`See what uses the disk of ${name}`, skep.showDiskUsage(name)) };
     case 'FORMER_MANAGER':

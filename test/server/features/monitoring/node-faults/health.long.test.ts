@@ -1,6 +1,7 @@
-// Rejected tasks and a full disk impair a node, until they end.
+// Rejected tasks, a stalled pull and a full disk impair a node, until they end.
 import fs from 'node:fs';
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { toImageId } from '../../../../../lab/simulated/disk-routes.ts';
 import { createHostRoot, gib } from '../../../../../lab/simulated/host-root.ts';
 import { createPerform } from '../../../../support/perform.ts';
 import { until } from '../../../../support/until.ts';
@@ -60,6 +61,7 @@ afterEach(async () => {
   disk = emptyDisk;
   getEngine().rejectTasks();
   getEngine().clearFaults();
+  for (const { host } of lab.system.members) getSimulatedEngine(host).setPulls(undefined);
   await lab.removeServices();
   await lab.waitForRecovery();
 });
@@ -141,6 +143,58 @@ it('names a registry that only this node cannot reach, and tests it until it res
   expect(cause).toBe(`it cannot reach the registry docker.io, although other nodes can: ${message}`);
   getEngine().clearFaults();
   await lab.waitForRecovery();
+});
+
+it('names read-only volumes after the rejections of one service, until a task starts', async () => {
+  const volume = '/var/lib/docker/volumes/data';
+  getEngine().rejectTasks(
+    `create data: error while creating volume root path '${volume}': mkdir ${volume}: read-only file system`,
+  );
+  await lab.createGlobal('api');
+  await lab.waitForHealth('TASKS_REJECTED');
+  const { cause, nextStep } = await waitForProblem(lab.system, 'TASKS_REJECTED');
+  expect(cause).toContain('so it cannot create volumes');
+  expect(nextStep.command).toContain('mount -o remount,rw');
+  getEngine().rejectTasks();
+  await lab.waitForRecovery();
+});
+
+it('names a stalled pull, also over a restart of the server, until the image arrives', async () => {
+  getSimulatedEngine(lab.manager.host).setPulls('working');
+  getEngine().setPulls('stalled');
+  await lab.createGlobal('api', { container: { Image: `known:2@sha256:${'cd'.repeat(32)}` } });
+  await lab.waitForHealth('PULL_STALLED');
+  expect(await waitForProblem(lab.system, 'PULL_STALLED')).toMatchObject({
+    what: `${lab.worker.host.hostname} cannot pull known:2`,
+    cause: `its download from the registry docker.io has stalled, although ${lab.manager.host.hostname} pulled the image at once`,
+  });
+  await until(async () => {
+    const { problems } = await lab.system.graphql('{ problems { kind symptoms { what } } }');
+    expect(problems).toContainEqual({ kind: 'PULL_STALLED', symptoms: [{ what: 'api has 1 of 2 tasks' }] });
+    return true;
+  }, 'the service is listed under the node');
+  await restartServer();
+  const events = await lab.readEvents('PULL_STALLED');
+  expect(events.filter((event) => event === 'PULL_STALLED')).toHaveLength(1);
+  getEngine().setPulls('working');
+  await lab.waitForHealth('HEALTHY');
+  await waitForProblemToEnd(lab.system, 'PULL_STALLED');
+});
+
+it('a stalled pull impairs no node if the other one had the image, or has lost the registry too', async () => {
+  const manager = getSimulatedEngine(lab.manager.host);
+  onTestFinished(manager.clearFaults);
+  manager.disk.images.set(toImageId('known:3'), { tags: ['known:3'], digests: [], bytes: 1 });
+  manager.setPulls('working');
+  manager.fault({
+    match: 'GET /distribution/known*4/json',
+    kind: 'status',
+    message: 'net/http: TLS handshake timeout',
+  });
+  getEngine().setPulls('stalled');
+  for (const tag of [3, 4]) await lab.createGlobal(`app${tag}`, { container: { Image: `known:${tag}` } });
+  await passSeconds(150);
+  expect((await lab.readWorker()).health.state).toBe('HEALTHY');
 });
 
 it('wrong, local and private images, crashes and a disk at 96 % impair no node', async () => {
