@@ -2,7 +2,8 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Lab } from '../engines/lab.ts';
@@ -55,6 +56,18 @@ async function readLayers(layersFolder: string, name: string): Promise<Buffer[]>
   return [base, gzipSync(execFileSync('tar', ['-C', scripts, '-cf', '-', ...flags, '.']))];
 }
 
+async function createLayer(content: Buffer): Promise<Buffer> {
+  const folder = await mkdtemp(join(tmpdir(), 'skep-layer-'));
+  try {
+    await writeFile(join(folder, 'release'), content);
+    return execFileSync('tar', ['-C', folder, '-czf', '-', 'release'], {
+      maxBuffer: Number.POSITIVE_INFINITY,
+    });
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
 async function pushImage(
   repository: string,
   config: ImageConfig,
@@ -105,22 +118,30 @@ export async function startRegistry(lab: Lab, layersFolder: string, folder: stri
   await pushImages(lab, layersFolder, images);
 }
 
-/** Pushes `shop` and `busybox` with another tag. */
-export const pushRelease = (lab: Lab, layersFolder: string, tag: string): Promise<void> =>
-  pushImages(lab, layersFolder, { shop: images.shop, busybox: images.busybox }, [tag]);
+/** Pushes `shop` and `busybox` with another tag. With `content`, they get a further layer that has it in a file. */
+export async function pushRelease(
+  lab: Lab,
+  layersFolder: string,
+  tag: string,
+  content?: Buffer,
+): Promise<void> {
+  const extraLayers = content ? [await createLayer(content)] : [];
+  await pushImages(lab, layersFolder, { shop: images.shop, busybox: images.busybox }, [tag], extraLayers);
+}
 
 export async function pushImages(
   lab: Lab,
   layersFolder: string,
   configs: Record<string, ImageConfig>,
   tags: readonly string[] = defaultTags,
+  extraLayers: readonly Buffer[] = [],
 ): Promise<void> {
   const forwarded = await lab.forward(registryPort);
   try {
     const url = `http://127.0.0.1:${forwarded.port}/v2/`;
     await waitFor('the registry', () => request(url));
     for (const [name, image] of Object.entries(configs))
-      await pushImage(url + name, image, await readLayers(layersFolder, name), tags);
+      await pushImage(url + name, image, [...(await readLayers(layersFolder, name)), ...extraLayers], tags);
   } finally {
     await forwarded.close();
   }

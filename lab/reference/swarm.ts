@@ -48,8 +48,8 @@ export type ReferenceSwarm = Workload & {
   workstation: Workstation;
   /** Closes and opens ports, also without `hasFirewall`. */
   firewall: Firewall;
-  /** Pushes `shop` and `busybox` with a new tag, which no host has pulled yet. */
-  pushRelease(tag: string): Promise<void>;
+  /** Pushes `shop` and `busybox` with a new tag, which no host has pulled yet. `content` adds a layer. */
+  pushRelease(tag: string, content?: Buffer): Promise<void>;
   /** Returns how many containers a service, such as `shop_migrate`, has started since the swarm was created. */
   countRuns(service: string): number;
   /** Adds a spare machine to `hosts`, in no swarm. */
@@ -156,7 +156,7 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
       hosts,
       workstation,
       firewall,
-      pushRelease: (tag) => pushRelease(lab, layersFolder, tag),
+      pushRelease: (tag, content) => pushRelease(lab, layersFolder, tag, content),
       countRuns: runs.count,
       async addHost(hostname) {
         const host = await startHost(lab, hostname, version, toolsFolder, onBoot);

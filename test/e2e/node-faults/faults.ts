@@ -11,6 +11,7 @@ import { changedAddress, changedFixedAddress, lateInterface } from './address-fa
 import { listBrokenPaths, setPathWidth } from './overlay.ts';
 import { serverLinkFault } from './server-link.ts';
 import { secondSourceAddress } from './source-address.ts';
+import { readOnlyVolumes, stalledPull } from './task-faults.ts';
 import type { Problem, WatchedSwarm } from './watch.ts';
 
 export type Target = { watched: WatchedSwarm; swarm: ReferenceSwarm; host: LabHost };
@@ -167,6 +168,8 @@ export const faults = {
       host.exec(['curl', '-fsS', '--max-time', '5', `http://${swarm.lab.address}:${registryPort}/v2/`]),
     cleanUp: ({ swarm, host }) => swarm.firewall.open(host, registryRule),
   },
+  volumes: readOnlyVolumes,
+  pull: stalledPull,
   mount: {
     isOutage: true,
     inject: async (target) => {

@@ -1,4 +1,5 @@
 // What happens on a swarm whose nodes all work. Each phase confirms its own effect, and leaves the swarm as it was.
+import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { expect } from 'vitest';
 import { runCommand } from '../../../lab/engines/run-command.ts';
@@ -64,6 +65,27 @@ const releaseWrongImage: Phase = async (watched, seconds) => {
     );
   await Promise.all([hold(seconds), ...images.map(([service]) => waitForProblemOf(watched, service))]);
   for (const [service] of images) await run(`skep service rollback ${service}`);
+};
+
+/** One worker needs over two minutes for an image that the other nodes pull at once. */
+const pullSlowly: Phase = async ({ swarm, run }) => {
+  const [host, tag] = [at(swarm.hosts, 1), `r${Date.now()}`];
+  const rule = `INPUT -p tcp --sport ${registryPort} -m hashlimit --hashlimit-name pull --hashlimit-above 16kb/s -j DROP`;
+  await swarm.pushRelease(tag, randomBytes(2_500_000));
+  await host.exec(['sh', '-ec', `iptables -I ${rule}`]);
+  const startMs = performance.now();
+  await run(
+    `docker service create --detach --name slow --mode global ${swarm.lab.address}:${registryPort}/busybox:${tag} sleep 86400`,
+  );
+  await until(
+    async () => (await swarm.listContainers('slow')).length === swarm.hosts.length,
+    'every node has pulled the image',
+    600_000,
+    2_000,
+  );
+  expect(performance.now() - startMs).toBeGreaterThan(120_000);
+  await host.exec(['sh', '-ec', `iptables -D ${rule}`]);
+  await run('docker service rm slow');
 };
 
 /** The writer downloads 16 MB from each task of the app, over and over, with pauses that leave the CPU to others. */
@@ -191,6 +213,7 @@ export const harmlessPhases: Readonly<Record<string, Phase>> = {
     await runFailingServices(watched, seconds / 2, 'busybox:missing');
   },
   crashes: (watched, seconds) => runFailingServices(watched, seconds, 'busybox:1 false'),
+  'slow-pull': pullSlowly,
   traffic: sendOverlayTraffic,
   cpu: keepCpuBusy,
   maintenance: rebootInMaintenance,

@@ -7,6 +7,7 @@ import { registryPort } from '../../../lab/reference/registry.ts';
 import type { ReferenceSwarm } from '../../../lab/reference/swarm.ts';
 import { runOnWorkstation } from '../reference-swarm/installation.ts';
 import { setPathWidth } from './overlay.ts';
+import { setRegistryPathWidth } from './task-faults.ts';
 import { formatStep, type Problem, type Step, type WatchedSwarm } from './watch.ts';
 
 type Path = readonly [from: LabHost, to: LabHost];
@@ -97,6 +98,11 @@ const openRegistryIfPullFails = onEachHost(async (host, { swarm, command }) => {
     await swarm.firewall.open(host, { direction: 'out', port: registryPort, protocol: 'tcp', peer });
 });
 
+const widenRegistryPath = onEachHost(async (host, { swarm, text }) => {
+  expect(text).toContain(`from ${swarm.lab.address}:${registryPort} to ${host.hostname}`);
+  await setRegistryPathWidth(host, 'full');
+});
+
 const runOnEveryHost: Action = async ({ swarm, command }) => {
   for (const host of swarm.hosts) await host.exec(['sh', '-ec', command]);
 };
@@ -134,6 +140,7 @@ const actions: readonly (readonly [RegExp, Action])[] = [
   [/: (mount|docker start) /, onEachHost((host, { command }) => host.exec(['sh', '-ec', command]))],
   [/: du /, deleteLargestFiles],
   [/^Let \S+ connect to /, openAddress],
+  [/^Check the MTU, firewall and proxy on the path /, widenRegistryPath],
   [/: docker pull /, openRegistryIfPullFails],
   [/on every node .*: mkdir /, runOnEveryHost],
   [/: skep /, runSkep],

@@ -40,6 +40,7 @@ export const workCauses = [
   'ADDRESS_CHANGED',
   'OVERLAY_NOT_STARTED',
   'TASKS_REJECTED',
+  'PULL_STALLED',
   'DISK_FULL',
 ];
 
