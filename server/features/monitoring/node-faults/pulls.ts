@@ -4,7 +4,7 @@ import { getTaskRequirements } from '../../../swarm/tasks/task-requirements.ts';
 import { isEnding, type Task } from '../../../swarm/tasks/tasks.ts';
 
 /** This outlasts the pauses between Docker's own attempts to download a layer, which are 20 seconds at most. */
-export const stallAfterMs = 90_000;
+const stallAfterMs = 90_000;
 /** A pull below this rate needs three days for a gigabyte. */
 const minBytesPerSecond = 4_000;
 /** A disk that changes this fast without a download is unpacking layers. */
