@@ -77,6 +77,7 @@ const inRealTime = [
   'agent/engine/engine.ts',
   'agent/commands/membership.ts',
   'agent/commands/node-events.ts',
+  'agent/commands/image-pulls.ts',
   'agent/commands/probes.ts',
   'agent/commands/data-path.ts',
   'agent/observe/host-network.ts',

@@ -114,7 +114,8 @@ export const createPullTracker = ({
     if (await registryTester.isUnreachable(witness.id, image)) return;
     wait.fault = {
       cause: 'PULL_STALLED',
-      since: clock.now().toISOString(),
+      // A later start would keep the problem from explaining that of the waiting service.
+      since: new Date(task.stateAt).toISOString(),
       image,
       witness: witness.hostname,
     };
