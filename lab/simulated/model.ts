@@ -300,7 +300,7 @@ export type Engine = {
 export type DropRule = { from?: string; to?: string; port?: number; aboveBytes?: number };
 
 /** Without `to`, it applies to every peer. */
-export type SourceRoute = { from: string; to?: string; source: string };
+type SourceRoute = { from: string; to?: string; source: string };
 
 /** The network between the hosts (overlay.ts). */
 export type Overlay = {

@@ -44,7 +44,11 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
   };
   const setSwitchPortMtu = ({ netns = '', index }: LabHost, mtu: number): void => {
     const switchNetns = netns.replace(new RegExp(`${index}$`), 'sw');
-    execFileSync('nsenter', [`--net=${switchNetns}`, 'ip', 'link', 'set', `p${index}`, 'mtu', String(mtu)]);
+    // With netfilter, a Linux bridge fragments large packets, whereas a switch drops them.
+    const script = `file=/proc/sys/net/bridge/bridge-nf-call-iptables
+      if [ -e $file ]; then echo 0 > $file; fi
+      ip link set p${index} mtu ${mtu}`;
+    execFileSync('nsenter', [`--net=${switchNetns}`, 'sh', '-ec', script]);
   };
   /** Returns the result of the data path port for each direction, and the codes of the findings. */
   const preflight = async (args = '') => {
