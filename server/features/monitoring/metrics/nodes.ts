@@ -36,7 +36,7 @@ export const createNodeMetrics = (clusters: Pick<Clusters, 'list'>): readonly Me
     ),
     nodeGauge(
       'skep_node_up',
-      '1: the node is Ready, and its health is not DOWN. Absent while the server cannot write, or neither managers nor its agent confirm it.',
+      '1: the node is Ready. Absent while the server cannot write, or neither managers nor its agent confirm it.',
       ({ cluster, node }) => (cluster.unrecordedSince ? null : isNodeUp(cluster, node)),
     ),
     gauge(

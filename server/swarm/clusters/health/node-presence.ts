@@ -11,7 +11,8 @@ export const findDownSince = ({
   | string
   | null => {
   if (status.state === 'DOWN') return downSince ?? updatedAt;
-  return health?.state === 'DOWN' ? (health.since ?? updatedAt) : null;
+  // The health of a node that is Ready again follows a moment later.
+  return status.state !== 'READY' && health?.state === 'DOWN' ? (health.since ?? updatedAt) : null;
 };
 
 /** Returns null if the managers cannot be read, and no agent confirms that the node's engine runs. */
@@ -19,10 +20,11 @@ export const isNodeUp = (
   { readError }: Cluster,
   { status, health, hostId }: ObservedNode,
 ): boolean | null => {
-  if (status.state !== 'READY' || health.state === 'DOWN') return false;
+  if (!readError || status.state !== 'READY') return status.state === 'READY';
+  if (health.state === 'DOWN') return false;
   const isUnconfirmed =
     health.cause === 'AGENT_SILENT' ||
     health.cause === 'ENGINE_DOWN' ||
     (hostId === null && health.state === 'UNKNOWN');
-  return readError && isUnconfirmed ? null : true;
+  return isUnconfirmed ? null : true;
 };

@@ -32,8 +32,7 @@ const CountsRef = builder.objectRef<Cluster>('ClusterCounts').implement({
   fields: (t) => ({
     nodes: t.int({ resolve: ({ nodes }) => nodes.size }),
     ready: t.int({
-      description:
-        'Ready nodes whose health is not DOWN. While the cluster cannot be read, only those that their agents confirm.',
+      description: 'Ready nodes. While the cluster cannot be read, only those that their agents confirm.',
       resolve: (cluster) => listUpNodes(cluster).length,
     }),
     managers: t.int({

@@ -67,6 +67,17 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     rmSync(manager.agent.stateDir, { recursive: true });
   };
 
+  /** No restore or rebuild is offered until the workers' engines have stopped gossiping with the manager. */
+  const waitForRecoveryPlan = (): Promise<unknown> =>
+    until(
+      async () =>
+        (await system.graphql('{ cluster(id: "test") { recoveryPlan { observedAt } } }')).cluster
+          .recoveryPlan,
+      'the workers miss the manager',
+      120_000,
+      1_000,
+    );
+
   beforeAll(async () => {
     // A clock that is shared with the engines would ignore the last test's SKEP_CLOCK_SPEED.
     system = await startSystem({ engines, env, syncClocks: false });
@@ -113,6 +124,7 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
 
   it('restores the swarm from the copy', async () => {
     const { nextStep } = await waitForProblem(system, 'CLUSTER_UNREACHABLE');
+    await waitForRecoveryPlan();
     const { output, findCommand } = await readAdvice(shell, nextStep.command);
     expect(output).toContain(`${manager.host.address} for ${manager.host.hostname}`);
     expect(findCommand('swarm.tar.gz').split(' && ')).toEqual(restore.trim().split('\n'));
@@ -160,6 +172,7 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     await system.server.stop();
     await system.server.start();
     const { nextStep } = await waitForProblem(system, 'CLUSTER_UNREACHABLE');
+    await waitForRecoveryPlan();
     const useKey = await useOperatorKey(system, ['config:reveal']);
     const { output, findCommand } = await readAdvice(shell, `${useKey} ${nextStep.command}`);
     expect(output).toMatch(/Values of secrets.*: shop_token$/m);
