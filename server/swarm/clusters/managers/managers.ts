@@ -130,9 +130,11 @@ export const createManagers = ({
             nextStep('If the network works, see what the managers need', skep.showAdvice(cluster.name)),
           ]),
         );
+      const isListedManager = ({ membership }: Host): boolean =>
+        Boolean(cluster.nodes.get(membership?.nodeId ?? '')?.managerStatus);
       throw new Failure(
         'CLUSTER_UNREACHABLE',
-        hosts.list().some(isConnectedMember)
+        hosts.list().some((member) => isConnectedMember(member) && isListedManager(member))
           ? `no manager’s engine in ${cluster.name} answers its agent`
           : `no manager of ${cluster.name} has a connected agent`,
         remedy(
