@@ -1,7 +1,7 @@
 // Collects what must be read again in a cluster, based on agents' events and on changes of node state.
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { Cluster } from '../clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { WritableSwarmState } from '../services/state.ts';
 import type { KillCache } from '../tasks/out-of-memory.ts';
 import { isObjectKind, type ObjectKind, objectKinds } from './object.ts';
@@ -30,7 +30,7 @@ export const createReadHints = ({
   wake: () => void;
 }) => {
   let pending = createPendingReads();
-  const nodeStates = new Map<string, string>();
+  const nodeStates = new Map<string, ObservedNode>();
 
   const markedNodes = new Set<string | null>();
   /** Agents reconnect in batches of hundreds, so one pass over the tasks serves all nodes of a batch. */
@@ -75,12 +75,14 @@ export const createReadHints = ({
       for (const id of services) pending.services.add(id);
       wakeIfPending();
     },
-    /** There are no task events when a node goes down or comes back, so its tasks are read again. */
+    /** There are no task events when a node goes down, comes back or is activated, so its tasks are read again. */
     onNodes: (nodes: Cluster['nodes']): void => {
-      for (const [id, { status }] of nodes) {
+      for (const [id, node] of nodes) {
         const before = nodeStates.get(id);
-        nodeStates.set(id, status.state);
-        if (before !== undefined && before !== status.state) markNodeTasks(id);
+        nodeStates.set(id, node);
+        if (!before) continue;
+        const isActivated = before.availability !== 'ACTIVE' && node.availability === 'ACTIVE';
+        if (isActivated || before.status.state !== node.status.state) markNodeTasks(id);
       }
       if (nodeStates.size > nodes.size)
         for (const id of nodeStates.keys()) if (!nodes.has(id)) nodeStates.delete(id);

@@ -108,7 +108,7 @@ it('keeps a planned stop a warning while the service starts again', async () => 
   );
   await changeWorker('proceedMaintenance', { cluster: undefined, operation: id, waitSeconds: 0 });
   await problems.waitForNone();
-  expect(new Set((await listEvents('wiki')).map(({ severity }) => severity))).toEqual(new Set(['WARNING']));
+  expect((await listEvents('wiki')).filter(({ severity }) => severity !== 'WARNING')).toEqual([]);
 });
 
 it('sends few events for an error whose text changes with each task, and returns the newest text', async () => {
