@@ -282,7 +282,7 @@ export const checkStackFields = (schema: GraphQLSchema, selection: Selection, gr
     throw new Failure(
       'FORBIDDEN',
       `a key for stacks cannot read ${field}`,
-      'use a key that is not limited to stacks',
+      'leave that field out, or use a key that is not limited to stacks',
       {
         title: describeStackLimit(
           findClusterPermission(schema, selection) ?? getFieldPermission(schema, field),

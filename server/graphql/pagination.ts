@@ -29,7 +29,7 @@ export const validatePageSize = (
     throw invalidInput(
       name,
       `${name} is ${size}, but must be between ${minSize} and ${maxSize}`,
-      'request more pages instead',
+      size > maxSize ? 'request more pages instead' : null,
     );
   return size;
 };
