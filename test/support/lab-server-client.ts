@@ -20,6 +20,9 @@ export type LabServerClient = {
   close(): Promise<void>;
 };
 
+/** The clients share the environment variable that accepts the certificate. */
+let openClients = 0;
+
 /** Forwards a local port to the server on a host, and sends requests with an admin key. */
 export const connectToLabServer = async (
   lab: Lab,
@@ -28,6 +31,7 @@ export const connectToLabServer = async (
 ): Promise<LabServerClient> => {
   // This process accepts the certificate, as a browser does after its warning.
   process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
+  openClients += 1;
   const forward = await forwardIntoNetns(lab.netns, host.address, 4000);
   const url = `https://127.0.0.1:${forward.port}/graphql`;
   const graphql = createRequester(() => url, key);
@@ -50,7 +54,8 @@ export const connectToLabServer = async (
         60_000,
       ),
     close: async () => {
-      delete process.env.NODE_TLS_REJECT_UNAUTHORIZED;
+      openClients -= 1;
+      if (openClients === 0) delete process.env.NODE_TLS_REJECT_UNAUTHORIZED;
       await forward.close();
     },
   };
