@@ -88,7 +88,10 @@ export const groupWrongSources = (
   const current = selectUnexplained(cluster, paths);
   const blamedIds = blameWrongSources(
     current.filter(({ detail }) => isEvidence(detail)),
-    ({ sinceMs }) => nowMs - sinceMs >= getDetectionMs(cluster) + witnessDelayMs,
+    ({ from, sinceMs }) =>
+      nowMs - sinceMs >= getDetectionMs(cluster) + witnessDelayMs ||
+      // A repair of only some paths does not make the sender healthy.
+      cluster.nodes.get(from)?.faults?.network?.cause === 'SOURCE_ADDRESS_MISMATCH',
   );
   return { paths: current, blamedIds };
 };

@@ -147,6 +147,13 @@ export const createProbeLedger = () => {
           }
         }
       }
+      // The repair of a wrong source names each peer, so the losses of one sender are confirmed together.
+      const senderIds = new Set(confirmed.flatMap(({ kind, from }) => (kind === 'WRONG_SOURCE' ? from : [])));
+      for (const [key, suspect] of suspects) {
+        if (suspect.kind !== 'WRONG_SOURCE' || !senderIds.has(suspect.from)) continue;
+        suspects.delete(key);
+        confirmed.push(suspect);
+      }
       return { confirmed, suspected };
     },
     /** Whether the direction has a loss that waits for its confirmation. */

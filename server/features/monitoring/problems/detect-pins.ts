@@ -107,7 +107,11 @@ const diagnoseLabels = ({ hosts }: Sources, pin: PinState): Diagnosis | null => 
 /** A host whose node was removed while it was away still runs that node, and cannot join until it has left. */
 const suggestRejoin = (hosts: Hosts, cluster: Cluster, host: Host): NextStep => {
   const { id, name, membership, report, memberships } = host;
-  const rejoin = toRejoinCommand(name, memberships[0]?.settings);
+  // The settings of a node are stored with the host only once the node is removed.
+  const rejoin = toRejoinCommand(
+    name,
+    cluster.nodes.get(memberships[0]?.nodeId ?? '') ?? memberships[0]?.settings,
+  );
   const runsRemovedNode =
     membership?.clusterId === cluster.id && report?.swarm && !hasLeftNode(report.swarm, membership.nodeId);
   return runsRemovedNode
@@ -142,7 +146,7 @@ const diagnoseHosts = (
   return {
     kind: 'PIN_HOST_GONE',
     severity: isNeeded ? 'ERROR' : 'WARNING',
-    summary: 'is pinned to a host that is gone',
+    summary: `is pinned to a host that ${first?.status === 'CONNECTED' ? 'has left' : 'is gone'}`,
     cause: first
       ? `${listNames(getHostNames(gone))} ${gone.length === 1 ? 'is' : 'are'} no longer in the cluster, and a pin never passes to another machine`
       : 'its host was forgotten or replaced, and a pin never passes to another machine',

@@ -90,7 +90,8 @@ const findFastSeries = (ended: readonly Task[]): Series | null => {
 
 export const hasLostContainer = ({ error }: Task): boolean => /^No such container/i.test(error ?? '');
 
-const wasLostInRestart = (task: Task): boolean => task.endedBeforeRestart === true || hasLostContainer(task);
+export const wasLostInRestart = (task: Task): boolean =>
+  task.endedBeforeRestart === true || hasLostContainer(task);
 
 const findSlowSeries = (service: Service, ended: readonly Task[]): Series | null => {
   const mayExit = service.ports.length === 0 && getDeclaredKind(service) !== 'server';

@@ -40,6 +40,13 @@ const isSlotDesired = (service: Service, [newest]: readonly Task[], { nodes }: D
   return !isEnding(newest) || hasCrashed(newest);
 };
 
+/**
+ * Docker deletes the task that ran on a removed node, but keeps the failed ones before it. Those would pass for the
+ * start and the cause of the present outage.
+ */
+const omitRemovedNodes = (slotTasks: readonly Task[], { nodes }: DetectionContext): readonly Task[] =>
+  slotTasks.filter(({ nodeId }, index) => index === 0 || !nodeId || (nodes?.has(nodeId) ?? true));
+
 const describeShortage = (
   service: Service,
   slots: readonly SlotProblem[],
@@ -91,7 +98,7 @@ export const detectTaskProblem = async (
     return detectUnplaceable(service, tasks, context);
 
   const failingSlots = desiredSlots
-    .flatMap((slotTasks) => diagnoseSlot(service, slotTasks, now) ?? [])
+    .flatMap((slotTasks) => diagnoseSlot(service, omitRemovedNodes(slotTasks, context), now) ?? [])
     .sort((a, b) => kindsByPriority.indexOf(a.kind) - kindsByPriority.indexOf(b.kind));
   const kind = failingSlots[0]?.kind;
   const runningCount = tasks.filter(isRunning).length;

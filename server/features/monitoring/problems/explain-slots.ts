@@ -2,6 +2,7 @@
 
 import type { TaskReason } from '../../../swarm/services/task-explainer.ts';
 import type { Cause } from '../../../swarm/tasks/task-cause.ts';
+import { wasLostInRestart } from './detect-restart-loops.ts';
 import type { SlotProblem } from './diagnose-slot.ts';
 import type { DetectionContext } from './service-finding.ts';
 
@@ -12,11 +13,20 @@ export type SlotCause = Cause & Pick<TaskReason, 'isStranded'>;
 
 const isUnschedulable = ({ nodes, excluded }: TaskReason): boolean => nodes > 0 && excluded.length === nodes;
 
-const explainSlot = async (
-  { representative, pending, loop }: SlotProblem,
-  { clusterId, explainTask }: DetectionContext,
-): Promise<SlotCause | null> => {
-  const pendingReason = pending && (await explainTask.explain(clusterId, pending));
+/** Such a slot would fail again if its node were back, and the node has a problem of its own. */
+const loopedBeforeNodeFailed = (
+  { kind, representative }: SlotProblem,
+  { nodes }: DetectionContext,
+): boolean =>
+  kind === 'CRASH_LOOP' &&
+  !wasLostInRestart(representative) &&
+  nodes?.get(representative.nodeId ?? '')?.status.state === 'DOWN';
+
+const explainSlot = async (slot: SlotProblem, context: DetectionContext): Promise<SlotCause | null> => {
+  const { representative, pending, loop } = slot;
+  const { clusterId, explainTask } = context;
+  const pendingReason =
+    pending && !loopedBeforeNodeFailed(slot, context) ? await explainTask.explain(clusterId, pending) : null;
   // If some node can run the pending task, it is only waiting between two attempts, unless it is stranded.
   if (pendingReason && (isUnschedulable(pendingReason) || pendingReason.isStranded)) return pendingReason;
   return loop?.cause ?? explainTask.explain(clusterId, representative);

@@ -114,6 +114,21 @@ describe.skipIf(engines.kind === 'real')('the address of a node', () => {
     },
   );
 
+  it('gets its labels back by the printed step, if the host has only left', async () => {
+    const { swarm, home, skep, problems } = await startWithDatabase('FULL');
+    await until(
+      async () => (await swarm.readConstraints('db')).includes(toPinConstraint('db')),
+      'db is pinned',
+    );
+    expect(await skep(`swarm leave --temporary --host ${home.hostId}`)).toMatchObject({ code: 0 });
+    const { what, nextStep } = await problems.waitFor('PIN_HOST_GONE');
+    expect(what).toContain('has left');
+    expect(await skep(nextStep.command?.replace(/^skep /, '') ?? '')).toMatchObject({ code: 0 });
+    await swarm.waitForTasks('db', home);
+    const { host } = await swarm.system.graphql(`{ host(id: "${home.hostId}") { node { labels { key } } } }`);
+    expect(host.node.labels).toContainEqual({ key: 'disk' });
+  });
+
   it('appears after Docker has started, which impairs the node until Docker restarts', async () => {
     const swarm = await startOverlaySwarm();
     onTestFinished(() => swarm.system.stop());

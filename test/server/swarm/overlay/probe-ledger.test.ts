@@ -20,8 +20,13 @@ const probes = {
 };
 type ProbeName = keyof typeof probes;
 
-const record = (ledger: ReturnType<typeof createProbeLedger>, name: ProbeName, atMs: number) => {
-  const [from, to] = ['a', 'b'].map((id) => ({ host: { id }, address: id }));
+const record = (
+  ledger: ReturnType<typeof createProbeLedger>,
+  name: ProbeName,
+  atMs: number,
+  ids = ['a', 'b'],
+) => {
+  const [from, to] = ids.map((id) => ({ host: { id }, address: id }));
   const link = { from, to, requiredMtu: 1_500, source: rightSource, ...probes[name] };
   return ledger.record([link as unknown as CheckedDataPath], [], confirmMs, new Date(atMs));
 };
@@ -58,4 +63,14 @@ it('tests a suspect less often while its retests are inconclusive', () => {
     }
   const gaps = seconds.map((second, index) => second - (seconds[index - 1] ?? 0));
   expect([gaps[0], gaps[1], gaps.at(-1)]).toEqual([35, 35, 300]);
+});
+
+it('confirms the wrong sources of one sender together', () => {
+  const ledger = createProbeLedger();
+  record(ledger, 'wrong-source', 0);
+  record(ledger, 'wrong-source', 20_000, ['a', 'c']);
+  record(ledger, 'wrong-source', 20_000, ['b', 'c']);
+  record(ledger, 'blocked', 20_000, ['a', 'd']);
+  const { confirmed } = record(ledger, 'wrong-source', 40_000);
+  expect(confirmed.map(({ from, to }) => from + to)).toEqual(['ab', 'ac']);
 });

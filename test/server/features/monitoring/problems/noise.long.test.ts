@@ -97,6 +97,19 @@ it('lists only what a failed node has stopped under that node, also after a rest
   await worker.agent.start();
 });
 
+it('keeps the cause of a service that failed again and again before its only node failed', async () => {
+  getSimulatedEngine(worker.host).rejectTasks('invalid mount config for type "bind": the path is missing');
+  await create('broken', 'node.role==worker');
+  const { cause } = await problems.waitFor('CRASH_LOOP');
+  await Promise.all([worker.host.powerOff(), worker.agent.end()]);
+  await problems.waitFor('NODE_DOWN');
+  await passSeconds(30);
+  expect(await problems.find('CRASH_LOOP')).toMatchObject({ cause });
+  expect(await readParents()).toEqual({ broken: null });
+  await worker.host.start();
+  await worker.agent.start();
+});
+
 it('keeps a planned stop a warning while the service starts again', async () => {
   await create('wiki', 'node.role==worker');
   await waitUntilRunning(1);
