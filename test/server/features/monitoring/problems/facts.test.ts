@@ -534,3 +534,14 @@ it('a worker whose address keeps alternating was copied, unless both addresses a
   expect(observe('ababab', { intervalSeconds: 90 })).toEqual([]);
   expect(observe(`ababab${'b'.repeat(12)}`)).toEqual([]);
 });
+
+it.each([
+  ['is still listed', new Map([['n', { status: { state: 'READY' }, availability: 'ACTIVE' }]]), 480],
+  ['was removed', new Map(), 40],
+])('dates an outage after an earlier failure on a node that %s', async (_, nodes, seconds) => {
+  const own = [task(1, 'PENDING', 40, { nodeId: null }), failed(1, 480)];
+  const context = { clusterId: 'c', explainTask, now, nodes };
+  expect(await detectServiceProblems([service({ replicas: 1 })], () => own, context)).toMatchObject([
+    { since: new Date(ago(seconds)) },
+  ]);
+});
