@@ -308,11 +308,13 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   } as ObservedNode;
   const [moved] = detectNodeProblems(cluster(), manager, onlyHost(host as unknown as Host), 30_000);
   expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
-  expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
+  expect(moved?.next.command).toBe(
+    'skep swarm leave --temporary --host w && skep swarm join --host w --role manager && skep node rm a',
+  );
   const labelled = { ...manager, labels: { zone: 'a' } };
   const hosts = onlyHost(host as unknown as Host);
   expect(detectNodeProblems(cluster(), labelled, hosts, 30_000)[0]?.next.command).toBe(
-    'skep decommission a && skep swarm join --host w --role manager --restore',
+    'skep swarm leave --temporary --host w && skep swarm join --host w --role manager --restore && skep node rm a',
   );
 });
 
