@@ -27,8 +27,9 @@ describe(`past events of a node (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('are requested in pages of 1 to 100', async () => {
-    for (const first of [0, 101]) await expect(events(first)).rejects.toThrow('BAD_USER_INPUT');
+  it('are requested in pages of 0 to 100', async () => {
+    for (const first of [-1, 101]) await expect(events(first)).rejects.toThrow('BAD_USER_INPUT');
+    expect(await events(0)).toEqual([]);
   });
 
   it('list what was done and what happened, newest first', async () => {
