@@ -22,20 +22,23 @@ const listOtherAddresses = ({ report }: Host, nodeAddress: string): string[] =>
     .filter(({ address, interface: name }) => address !== nodeAddress && !/^(docker|br-|veth)/.test(name))
     .map(({ address }) => address);
 
+/** A worker keeps its id when a restart of Docker gives it another address. */
+const toNodeKey = ({ report }: Host): string => `${report?.swarm?.nodeId} ${report?.swarm?.nodeAddress}`;
+
 export const createDataPathAddresses = ({ commands, clock }: Pick<HostDeps, 'commands' | 'clock'>) => {
   /** By host id, what the engine revealed last. */
-  const revealed = new Map<string, { nodeId: string | null; address: string }>();
+  const revealed = new Map<string, { nodeKey: string; address: string }>();
   const lastReads = new Map<string, { done: Promise<unknown>; atMs: number; pauseMs: number }>();
 
-  const remember = ({ id, report }: Host, address: string): void =>
-    void revealed.set(id, { nodeId: report?.swarm?.nodeId ?? null, address });
+  const remember = (host: Host, address: string): void =>
+    void revealed.set(host.id, { nodeKey: toNodeKey(host), address });
 
   /** Returns the address that was last revealed, or else the address of the host's node. */
   const getKnown = (host: Host): DataPathAddress => {
-    const { nodeId = null, nodeAddress = null } = host.report?.swarm ?? {};
+    const nodeAddress = host.report?.swarm?.nodeAddress ?? null;
     if (nodeAddress === null) return { address: null, isGuessed: false };
     const last = revealed.get(host.id);
-    if (last?.nodeId === nodeId) return { address: last.address, isGuessed: false };
+    if (last?.nodeKey === toNodeKey(host)) return { address: last.address, isGuessed: false };
     const isGuessed = listOtherAddresses(host, nodeAddress).some(
       (other) => isIP(other) === isIP(nodeAddress),
     );
