@@ -132,7 +132,8 @@ addChangeSubscription('nodeChanged', {
   topic: 'NODE',
   permission: 'cluster:read',
   requiresWrites: true,
-  description: 'Sends every change of a node itself, not of its tasks. A filter matches if the node fits before or after the change.',
+  description:
+    'Sends every change of a node itself, not of its tasks. A filter matches if the node fits before or after the change.',
   args: (arg) => ({
     filter: arg({ type: NodeFilterInput }),
     fields: arg({
