@@ -35,6 +35,8 @@ it('currentService follows the service until it is removed', async () => {
   const selection = 'service { replicas } currentService { replicas }';
   const live = replay('serviceChanged', selection);
   await perform('createService', { cluster, name: 'web', image: 'bb:1', replicas: 0 });
+  // Two changes between two reads of the service would be one event.
+  await live.next(({ kind }) => kind === 'ADDED', 'the creation');
   await perform('updateService', { cluster, service: 'web', replicas: 1 });
   expect(await live.next(({ service }) => service.replicas === 1, 'the update')).toMatchObject({
     currentService: { replicas: 1 },
