@@ -207,7 +207,9 @@ describe(`pins (${enginesLabel})`, () => {
       reason: 'it returns',
     });
     const { nextStep, severity } = await swarm.problems.waitFor('PIN_HOST_GONE');
-    expect([severity, nextStep.command]).toEqual(['ERROR', `skep swarm join --host ${home}`]);
+    expect(severity).toBe('ERROR');
+    // A problem that was detected before the removal of the drained node has --restore until the next check.
+    expect(nextStep.command).toMatch(new RegExp(`^skep swarm join --host ${home}( --restore)?$`));
     expect(await swarm.listRunning('shop_db')).toEqual([]);
     expect(await swarm.problems.runStep(nextStep)).toMatchObject({ code: 0 });
     await swarm.waitUntilOn('shop_db', home);
