@@ -28,8 +28,6 @@ export const rootOptions = {
 /** Options that each project needs. */
 export const projectOptions = {
   include: ['test/**/*.test.ts'],
-  // The tests, the server and graphql-ws must share one copy of graphql, which rejects schemas from another copy.
-  alias: [{ find: /^graphql$/, replacement: 'graphql/index.js' }],
   // The timeouts only catch hung tests. A test sets its own timeout only if it needs a longer one.
   testTimeout: 200_000,
   hookTimeout: 200_000,

@@ -29,7 +29,6 @@ await buildWeb();
 await buildClient();
 writeFilesAtomically(createSbomFiles());
 
-cpSync('node_modules/@photostructure/sqlite/prebuilds', 'dist/prebuilds', { recursive: true });
 cpSync('prisma/migrations', 'dist/migrations', { recursive: true });
 const migrations = new Set(readdirSync('prisma/migrations'));
 for (const name of readdirSync('dist/migrations'))

@@ -8,6 +8,7 @@ export const bundleOptions = {
   platform: 'node',
   // Node starts a CommonJS file faster than an ES module, and the `.cjs` paths are public.
   format: 'cjs',
+  // The agent runs on Node 20, and the server must be parsed there to say that it needs a newer one.
   target: 'node20',
   sourcemap: true,
   metafile: /** @type {const} */ (true),

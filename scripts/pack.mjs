@@ -42,7 +42,6 @@ const programs = [
       ...Object.values(queryCompilers),
       'verify-audit.mjs',
       'migrations',
-      'prebuilds',
       'web',
       'schema.graphql',
       'agent.cjs',

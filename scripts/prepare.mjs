@@ -1,5 +1,6 @@
 // Makes a checkout ready to run: installs packages, generates the Prisma client and builds, skipping what is up to date.
 // It runs right after `git clone`, so it imports no packages.
+import { minNodeMajor } from './node-versions.mjs';
 import { spawn } from 'node:child_process';
 import {
   appendFileSync,
@@ -42,10 +43,9 @@ const checkPlatform = () => {
 };
 
 const checkNode = () => {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > 22 || (major === 22 && minor >= 3) || (major === 20 && minor >= 19)) return;
+  if (Number.parseInt(process.versions.node, 10) >= minNodeMajor) return;
   throw new PrepareError(
-    `Skep needs Node 20.19, or 22.3 or newer; this is ${process.version} (${process.execPath}): https://nodejs.org`,
+    `Skep needs Node ${minNodeMajor} or newer; this is ${process.version} (${process.execPath}): https://nodejs.org`,
   );
 };
 

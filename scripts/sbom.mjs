@@ -1,6 +1,5 @@
 // Creates the software bill of materials (SBOM) of each npm package, in CycloneDX 1.6, from the contents of its bundles.
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { readPackage, readPackageList } from './bundled-packages.mjs';
 
 /** @typedef {{ type: string, name: string, version?: string, purl?: string, 'bom-ref': string, licenses?: object[] }} Component */
@@ -21,18 +20,6 @@ const toComponent = ({ name, version, license }, type = 'library') => {
 /** @type {(...bundlePaths: string[]) => Component[]} */
 const listComponents = (...bundlePaths) =>
   bundlePaths.flatMap(readPackageList).map((npmPackage) => toComponent(npmPackage));
-
-/**
- * SQLite is compiled into the binaries of its driver.
- *
- * @returns {Component}
- */
-const describeSqlite = () => {
-  const { versions } = JSON.parse(readFileSync('node_modules/@photostructure/sqlite/package.json', 'utf8'));
-  const purl = `pkg:generic/sqlite@${versions.sqlite}`;
-  const licenses = [{ expression: 'blessing' }];
-  return { type: 'library', name: 'sqlite', version: versions.sqlite, purl, 'bom-ref': purl, licenses };
-};
 
 /** @type {Component} */
 const consoleFont = {
@@ -90,7 +77,7 @@ export const createSbomFiles = () => {
   const { version, license } = readPackage('.');
   const serverBundles = ['server.cjs', 'verify-audit.mjs', 'agent.cjs', 'web'];
   const packages = [
-    { name: 'skep-server', components: [...listComponents(...serverBundles), describeSqlite(), consoleFont] },
+    { name: 'skep-server', components: [...listComponents(...serverBundles), consoleFont] },
     { name: 'skep-agent', components: listComponents('agent.cjs') },
     { name: 'skep', components: listComponents('skep.cjs') },
     {

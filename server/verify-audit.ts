@@ -13,7 +13,7 @@ export const usage = `Usage: verify-audit [--heads FILE]… [--server-key FILE|T
 
 Checks an audit log without a server.
 
-FILE: an export (NDJSON), after its sealed files (.ndjson.gz) in order; or a database (.db, needs the folder prebuilds beside verify-audit.mjs).
+FILE: an export (NDJSON), after its sealed files (.ndjson.gz) in order; or a database (.db).
 --heads: saved heads, one JSON object per line: heads.jsonl from an agent's state folder, or answers of auditHead.
 --server-key: the server's Ed25519 key: PEM file, or SPKI DER in base64url. Default for a database: server-key.pem beside it.
 Example: verify-audit --server-key server-key.pem --heads heads.jsonl sealed/audit-*.ndjson.gz export.ndjson

@@ -107,7 +107,7 @@ async function openTcp({ address, port }: ProbePoint): Promise<OpenPort> {
     socket.setTimeout(idleTimeoutMs, () => socket.destroy());
     socket.on('error', () => socket.destroy());
     socket.on('close', () => sockets.delete(socket));
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       received = Buffer.concat([received, bytes]);
       if (received.length < probeBytes) return;
       const response = findResponse(tokens, received);

@@ -89,7 +89,7 @@ function tryTcp(nonce: string, probe: Probe, timeoutMs: number): Promise<ProbeOu
       if (probe.greet) socket.write(request);
       else finish(accepted);
     });
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       received = Buffer.concat([received, bytes]);
       if (received.length >= response.length)
         finish(received.equals(response) ? { outcome: 'ANSWERED', detail: null } : accepted);

@@ -27,7 +27,7 @@ export type ServerReloader = {
 export const startServerReloader = async (print: (line: string) => void): Promise<ServerReloader> => {
   const incrementalBuild = createIncrementalBuild();
   const buildBundle = async (): Promise<void> => {
-    const files = await buildServer('server/main.ts', bundlePath, [], incrementalBuild);
+    const files = await buildServer('server/main.ts', bundlePath, incrementalBuild);
     writeFilesAtomically(files.filter(({ path }) => resolve(path) === resolve(bundlePath)));
   };
   let server: ServerProcess | null = null;

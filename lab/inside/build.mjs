@@ -15,8 +15,7 @@ export const setup = async () => {
   const inputHash = `${hashBuildInputs()} ${readStamp(generateStamp)} ${hashFiles(['lab/inside'])}`;
   if (readStamp(stamp) === inputHash) return;
   const bundles = await Promise.all([
-    // Two copies of SQLite in one process would drop each other's locks (https://www.sqlite.org/howtocorrupt.html, 2.2.1).
-    buildServer('lab/inside/server.ts', 'dist/inside-server.cjs', ['@photostructure/sqlite']),
+    buildServer('lab/inside/server.ts', 'dist/inside-server.cjs'),
     buildAgent('lab/inside/agent.ts', 'dist/inside-agent.cjs'),
   ]);
   writeFilesAtomically(bundles.flat());

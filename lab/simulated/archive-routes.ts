@@ -2,7 +2,7 @@
 // real engine, it answers 200 for an archive that lacks files or its end.
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Header } from 'tar/header';
+import { Header } from 'tar';
 import { ApiError } from './api-error.ts';
 import { findPlainContainer } from './containers.ts';
 import type { FaultRule } from './faults.ts';

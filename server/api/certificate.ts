@@ -68,7 +68,8 @@ const generateCertificate = async (
     notBefore: new Date(now - 3_600_000),
     notAfter: new Date(now + lifetimeMs),
     signingAlgorithm: algorithm,
-    keys,
+    // Node's types allow key usages that those of the DOM, which the library uses, do not have yet.
+    keys: keys as Parameters<typeof x509.X509CertificateGenerator.createSelfSigned>[0]['keys'],
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),

@@ -96,14 +96,15 @@ const keepCaseSuggestion = (suggestion: string, offset: number, message: string)
 };
 
 const maxMessageLength = 500;
+/** graphql ends such a message with the whole input object in which it found the mistake. */
+const foundValuePattern = /(Expected value of type .*?)(?:[,;] found|(?<=\?) Found): .*$/s;
 /**
- * Removes suggested names from a message of graphql. It also removes the quoted variable when one value in it
- * is invalid, because the variable can contain secrets and messages end up in logs.
+ * Removes suggested names from a message of graphql. It also removes the quoted input, because that can contain
+ * secrets and messages end up in logs.
  */
 const sanitizeMessage = (message: string): string => {
-  const sanitized = toSingleLine(redactText(message))
-    .replace(/ ?Did you mean [^?]*\?/g, keepCaseSuggestion)
-    .replace(/ got invalid value .*?( at "[^"]*")?; (?=[^;]*$)/s, ' got an invalid value$1: ');
+  const withoutValue = message.replace(foundValuePattern, (_, text: string) => (text.endsWith('?') ? text : `${text}.`));
+  const sanitized = toSingleLine(redactText(withoutValue)).replace(/ ?Did you mean [^?]*\?/g, keepCaseSuggestion);
   return sanitized.length > maxMessageLength ? `${sanitized.slice(0, maxMessageLength)}…` : sanitized;
 };
 

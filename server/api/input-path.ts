@@ -39,12 +39,13 @@ const findArgumentPath = (
   return found;
 };
 
-/** graphql has the path inside a variable only in its message, after the value. */
-const variablePathPattern = / at "\w+([.[][\w.[\]]+)"; [^;]*$/;
+/** graphql has the path inside a variable only in its message. */
+const variablePathPattern = /^Variable "\$\w+" has invalid value at ([.[][\w.[\]]+): /;
 /** A field that is missing or unknown is reported for the object that contains it. */
-const objectFieldPattern = /(?:^|; )Field "(?:\w+\.)?(\w+)" (?:of required type|is not defined by)[^;]*$/;
+const objectFieldPattern =
+  /^(?:Variable [^:]*: )?Expected value of type "\w+" (?:to include required|not to include unknown) field "(\w+)"/;
 
-const missingArgumentPattern = /^Field "\w+" argument "(\w+)" of type/;
+const missingArgumentPattern = /^Argument "\w+\.\w+\((\w+):\)" of type/;
 
 /** Queries and mutations share checks, but only some of them have their values inside `input`. */
 const adaptPathToArguments = (path: InputPath, field: FieldNode): InputPath => {

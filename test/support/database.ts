@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { prepareDatabaseEnv } from '../../lab/test-database.ts';
 import {
-  getSqliteCode,
   openSqlite,
   type Sqlite,
   type SqliteValue,
 } from '../../server/platform/database/open-sqlite.ts';
+import { getSqliteCode } from '../../server/platform/database/sqlite-code.ts';
 import { numberPlaceholders, types } from '../../server/platform/database/postgres/statements.ts';
 import { until } from './until.ts';
 

@@ -2,7 +2,6 @@
 // a document never becomes code: the functions are closures around the schema's own resolvers.
 import {
   type DocumentNode,
-  type FieldNode,
   type FragmentDefinitionNode,
   type GraphQLLeafType,
   type GraphQLObjectType,
@@ -20,14 +19,15 @@ import {
   type OperationDefinitionNode,
   OperationTypeNode,
   TypeNameMetaFieldDef,
+  type VariableValues,
 } from 'graphql';
-import { collectFields, collectSubfields } from 'graphql/execution/collectFields.js';
+import { collectFields, collectSubfields, type FieldDetailsList, type GroupedFieldSet } from 'graphql/execution/collectFields.js';
 import type { Permission } from '../../access/permissions.ts';
 import type { Context } from '../../graphql/context.ts';
 import { getFieldDependency, getFieldPermission } from '../../graphql/projection.ts';
 
 type Variables = { readonly [name: string]: unknown };
-type ExecutionContext = { context: Context; variables: Variables };
+type ExecutionContext = { context: Context; variables: VariableValues };
 type Writer = (value: unknown, execution: ExecutionContext) => string;
 
 export type CompiledQuery = {
@@ -79,7 +79,7 @@ const writeText = (value: unknown): string | false =>
   typeof value === 'string' &&
   (value.length < 1_000 && plainTextPattern.test(value) ? `"${value}"` : JSON.stringify(value));
 
-/** A writer returns false if the value needs the type's `serialize`. */
+/** A writer returns false if the value needs the type's `coerceOutputValue`. */
 const fastWriters: Readonly<Record<string, (value: unknown) => string | false>> = {
   String: writeText,
   ID: writeText,
@@ -92,7 +92,7 @@ const fastWriters: Readonly<Record<string, (value: unknown) => string | false>> 
 const createLeafWriter = (type: GraphQLLeafType): Writer => {
   const serialize = (value: unknown): string => {
     if (value instanceof Error || value instanceof Promise) return bailOut();
-    const result = type.serialize(value);
+    const result = type.coerceOutputValue(value);
     return result == null ? bailOut() : (JSON.stringify(result) ?? bailOut());
   };
   if (isEnumType(type)) {
@@ -111,30 +111,31 @@ const compile = (
   schema: GraphQLSchema,
   document: DocumentNode,
   operation: OperationDefinitionNode,
-  variables: Variables,
+  variables: VariableValues,
 ) => {
   const fragments: Record<string, FragmentDefinitionNode> = Object.fromEntries(
     document.definitions.flatMap((each) =>
       each.kind === Kind.FRAGMENT_DEFINITION ? [[each.name.value, each]] : [],
     ),
   );
+  const fragmentDetails = Object.fromEntries(Object.entries(fragments).map(([name, definition]) => [name, { definition }]));
   const permissions = new Set<Permission>();
   let dependsOnEvents = false;
   let isVolatile = false;
 
-  const createValueWriter = (type: GraphQLOutputType, nodes: readonly FieldNode[]): Writer => {
+  const createValueWriter = (type: GraphQLOutputType, details: FieldDetailsList): Writer => {
     if (isNonNullType(type)) {
-      const write = createNonNullWriter(type.ofType, nodes);
+      const write = createNonNullWriter(type.ofType, details);
       return (value, execution) => (value == null ? bailOut() : write(value, execution));
     }
-    const write = createNonNullWriter(type, nodes);
+    const write = createNonNullWriter(type, details);
     return (value, execution) => (value == null ? 'null' : write(value, execution));
   };
 
-  const createNonNullWriter = (type: GraphQLOutputType, nodes: readonly FieldNode[]): Writer => {
+  const createNonNullWriter = (type: GraphQLOutputType, details: FieldDetailsList): Writer => {
     if (isLeafType(type)) return createLeafWriter(type);
     if (isListType(type)) {
-      const write = createValueWriter(type.ofType, nodes);
+      const write = createValueWriter(type.ofType, details);
       return (value, execution) => {
         if (!Array.isArray(value)) return bailOut();
         let text = '';
@@ -145,7 +146,7 @@ const compile = (
     if (!isObjectType(type) || type.isTypeOf) return bailOut();
     const write = createObjectWriter(
       type,
-      collectSubfields(schema, fragments, variables, type, nodes),
+      collectSubfields(schema, fragmentDetails, variables, type, details, true).groupedFieldSet,
       false,
     );
     return (value, execution) =>
@@ -157,9 +158,10 @@ const compile = (
   const createFieldWriter = (
     parentType: GraphQLObjectType,
     key: string,
-    fieldNodes: readonly FieldNode[],
+    details: FieldDetailsList,
     isRoot: boolean,
   ): Writer => {
+    const fieldNodes = details.map(({ node }) => node);
     const [node] = fieldNodes;
     if (node?.name.value === TypeNameMetaFieldDef.name) return () => `"${parentType.name}"`;
     const field = node && parentType.getFields()[node.name.value];
@@ -171,7 +173,7 @@ const compile = (
     if (permission) permissions.add(permission);
     dependsOnEvents ||= dependency === 'events';
     isVolatile ||= dependency === 'now';
-    const write = createValueWriter(field.type, fieldNodes);
+    const write = createValueWriter(field.type, details);
     const { resolve, name, args, type: returnType } = field;
     if (!resolve)
       return (source, execution) => {
@@ -192,6 +194,8 @@ const compile = (
       schema,
       fragments,
       operation,
+      getAbortSignal: () => undefined,
+      getAsyncHelpers: bailOut,
     };
     return (source, execution) => {
       const info = { ...staticInfo, rootValue: undefined, variableValues: execution.variables };
@@ -202,12 +206,12 @@ const compile = (
 
   const createObjectWriter = (
     type: GraphQLObjectType,
-    fields: ReadonlyMap<string, readonly FieldNode[]>,
+    fields: GroupedFieldSet,
     isRoot: boolean,
   ): Writer => {
-    const fieldWriters = [...fields].map(([key, nodes], index) => ({
+    const fieldWriters = [...fields].map(([key, details], index) => ({
       prefix: `${index === 0 ? '' : ','}${JSON.stringify(key)}:`,
-      write: createFieldWriter(type, key, nodes, isRoot),
+      write: createFieldWriter(type, key, details, isRoot),
     }));
     return (value, execution) => {
       let text = '{';
@@ -218,8 +222,8 @@ const compile = (
 
   const root = schema.getQueryType();
   if (!root || operation.operation !== OperationTypeNode.QUERY) return bailOut();
-  const fields = collectFields(schema, fragments, variables, root, operation.selectionSet);
-  const write = createObjectWriter(root, fields, true);
+  const { groupedFieldSet } = collectFields(schema, fragmentDetails, variables, root, operation.selectionSet, true);
+  const write = createObjectWriter(root, groupedFieldSet, true);
   return { permissions: [...permissions], dependsOnEvents, isVolatile, write };
 };
 
@@ -244,7 +248,7 @@ export const createCompileQuery = (schema: GraphQLSchema): CompileQuery => {
     }
   };
   return (document, operation, rawVariables) => {
-    const { coerced: variables } = getVariableValues(
+    const { variableValues: variables } = getVariableValues(
       schema,
       operation.variableDefinitions ?? [],
       rawVariables,
@@ -253,7 +257,7 @@ export const createCompileQuery = (schema: GraphQLSchema): CompileQuery => {
     const documentCache = cache.get(document) ?? new Map<string, ReturnType<typeof compile> | null>();
     cache.set(document, documentCache);
     // Only boolean variables can affect compilation, through `@include` and `@skip`.
-    const booleans = Object.entries(variables).filter(([, value]) => typeof value === 'boolean');
+    const booleans = Object.entries(variables.coerced).filter(([, value]) => typeof value === 'boolean');
     const key = JSON.stringify([operation.name?.value, booleans]);
     let compiled = documentCache.get(key);
     if (compiled === undefined) {

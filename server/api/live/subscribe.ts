@@ -8,6 +8,7 @@ import {
   execute,
   getOperationAST,
   Kind,
+  validateSubscriptionArgs,
   visit,
 } from 'graphql';
 import type { Principals } from '../../access/principals.ts';
@@ -91,7 +92,9 @@ export const createSubscribe = (
       };
     if (send && wantsCursors)
       context.sendCursor = (cursor) => send(JSON.stringify({ extensions: { cursor } }));
-    const events = await createSourceEventStream(args);
+    const validated = validateSubscriptionArgs(args);
+    if (!('schema' in validated)) return mask({ errors: validated });
+    const events = await createSourceEventStream(validated);
     if (!(Symbol.asyncIterator in events)) return mask(events);
     const source = events[Symbol.asyncIterator]();
     const iterator: AsyncIterableIterator<ExecutionResult> = {

@@ -1,4 +1,5 @@
 // Recognizes errors that damaged data causes, and remembers the first of them.
+import { getSqliteCode } from './sqlite-code.ts';
 import type { SqlDriverAdapterFactory, SqlQueryable } from '@prisma/driver-adapter-utils';
 
 /** PostgreSQL's codes are `data_corrupted` and `index_corrupted`. Its `XX000` is any internal error. */
@@ -8,8 +9,8 @@ const maxCauseDepth = 5;
 /** Returns the code with which the database reported damage, also if Prisma or GraphQL has wrapped the error. */
 const findDamageCode = (error: unknown, depth = 0): string | null => {
   if (typeof error !== 'object' || error === null || depth > maxCauseDepth) return null;
-  const { sqliteCodeName, originalCode, code, meta, cause, originalError } = Object(error);
-  const ownCode = String(sqliteCodeName ?? originalCode ?? code);
+  const { originalCode, code, meta, cause, originalError } = Object(error);
+  const ownCode = getSqliteCode(error) || String(originalCode ?? code);
   return damageCodePattern.test(ownCode)
     ? ownCode
     : findDamageCode(meta?.driverAdapterError ?? originalError ?? cause, depth + 1);

@@ -3,7 +3,8 @@ import { closeSync, constants, existsSync, openSync, realpathSync } from 'node:f
 import { basename, dirname, join } from 'node:path';
 import { getErrorMessage } from '../../../shared/error-message.ts';
 import { DatabaseError } from './database-error.ts';
-import { getSqliteCode, openSqlite } from './open-sqlite.ts';
+import { openSqlite } from './open-sqlite.ts';
+import { getSqliteCode } from './sqlite-code.ts';
 
 /** A lock that is held until `release` is called or the process exits. */
 export type FileLock = { readonly path: string; release(): void };

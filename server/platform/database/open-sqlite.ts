@@ -1,6 +1,6 @@
-// Opens SQLite files. The driver has the API of node:sqlite, which can replace it when Node 20 is no longer supported.
+// Opens SQLite files.
 import { statSync } from 'node:fs';
-import { DatabaseSync, type StatementSyncInstance } from '@photostructure/sqlite';
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { DatabaseError } from './database-error.ts';
 
 /** What a statement takes and returns. Integers are numbers. */
@@ -29,7 +29,7 @@ export type SqliteOptions = {
   readonly timeoutMs?: number;
 };
 
-/** The driver truncates a string at its first NUL character, so such a string is stored as a blob. */
+/** SQLite's text functions end a string at its first NUL character, so such a string is stored as a blob. */
 const toDriver = (value: SqliteValue): SqliteValue | Uint8Array =>
   typeof value === 'string' && value.includes('\0') ? Buffer.from(value) : value;
 
@@ -55,23 +55,25 @@ const toObject = (row: DriverRow, names: readonly string[]): Record<string, Sqli
   return object;
 };
 
+/** The types of node:sqlite do not reflect `setReturnArrays`. */
+const asArray = (row: unknown): DriverRow => row as DriverRow;
+
 const wrapStatement = <Row>(
-  statement: StatementSyncInstance,
+  statement: StatementSync,
   read: (row: DriverRow) => unknown,
 ): SqliteStatement<Row> => ({
-  all: (...values) => {
-    const rows = statement.all(...values.map(toDriver));
-    for (let index = 0; index < rows.length; index += 1) rows[index] = read(rows[index]);
-    return rows;
-  },
+  all: (...values) => statement.all(...values.map(toDriver)).map((row) => read(asArray(row)) as Row),
   get: (...values) => {
     const row = statement.get(...values.map(toDriver));
-    return row === undefined ? undefined : (read(row) as Row);
+    return row === undefined ? undefined : (read(asArray(row)) as Row);
   },
   *iterate(...values) {
-    for (const row of statement.iterate(...values.map(toDriver))) yield read(row as DriverRow) as Row;
+    for (const row of statement.iterate(...values.map(toDriver))) yield read(asArray(row)) as Row;
   },
-  run: (...values) => statement.run(...values.map(toDriver)),
+  run: (...values) => {
+    const { changes, lastInsertRowid } = statement.run(...values.map(toDriver));
+    return { changes: Number(changes), lastInsertRowid };
+  },
   columns: () => statement.columns(),
   pluck: <Value>() => wrapStatement<Value>(statement, ([value = null]) => fromDriver(value)),
   asArrays: () => wrapStatement<SqliteValue[]>(statement, toValues),
@@ -88,7 +90,7 @@ const assertLogIsKept = (file: string): void => {
     );
 };
 
-/** @throws a SQLite error, whose code {@link getSqliteCode} returns, or {@link DatabaseError} `CORRUPT`. */
+/** @throws a SQLite error, whose code `getSqliteCode` returns, or {@link DatabaseError} `CORRUPT`. */
 export const openSqlite = (file: string, { readonly = false, timeoutMs = 5_000 }: SqliteOptions = {}) => {
   if (!file.startsWith('file:')) assertLogIsKept(file);
   const driver = new DatabaseSync(file, { readOnly: readonly, timeout: timeoutMs });
@@ -117,10 +119,3 @@ export const openSqlite = (file: string, { readonly = false, timeoutMs = 5_000 }
     },
   };
 };
-
-/**
- * Returns the name of SQLite's primary result code, such as `SQLITE_BUSY`, or an empty string for other
- * errors.
- */
-export const getSqliteCode = (error: unknown): string =>
-  error instanceof Error && 'sqliteCodeName' in error ? String(error.sqliteCodeName) : '';

@@ -1,7 +1,8 @@
 // Opens SQLite connections with the settings that durability depends on, and classifies their errors.
 import { accessSync } from 'node:fs';
 import { DatabaseError, toDatabaseError } from './database-error.ts';
-import { getSqliteCode, openSqlite, type Sqlite } from './open-sqlite.ts';
+import { openSqlite, type Sqlite } from './open-sqlite.ts';
+import { getSqliteCode } from './sqlite-code.ts';
 
 /** Waiting for a lock blocks the event loop, so this timeout is short and async code retries. */
 const BUSY_TIMEOUT_MS = 50;
@@ -9,7 +10,7 @@ const BUSY_TIMEOUT_MS = 50;
 /** Each PRAGMA is set on every connection and then read back to verify its value. */
 const PRAGMAS = [
   ['journal_mode', 'wal'],
-  ['synchronous', 2], // FULL; the driver's default in WAL mode, NORMAL, loses acknowledged commits on power loss
+  ['synchronous', 2], // FULL; NORMAL loses acknowledged commits on power loss
   ['foreign_keys', 1],
   ['trusted_schema', 0],
   ['cell_size_check', 1],

@@ -9,7 +9,8 @@ import {
   type SqlQueryable,
 } from '@prisma/driver-adapter-utils';
 import { LRUCache } from 'lru-cache';
-import { getSqliteCode, type Sqlite, type SqliteStatement, type SqliteValue } from './open-sqlite.ts';
+import { type Sqlite, type SqliteStatement, type SqliteValue } from './open-sqlite.ts';
+import { getExtendedSqliteCode, getSqliteCode } from './sqlite-code.ts';
 
 /** The size of each prepared statement cache. Preparing a statement costs about as much as running it. */
 export const maxStatements = 300;
@@ -75,12 +76,11 @@ const mapSqliteError = (code: number, message: string): MappedError => {
 };
 
 const toAdapterError = (error: unknown): unknown => {
-  const originalCode = getSqliteCode(error);
-  if (!(error instanceof Error) || originalCode === '') return error;
-  const code = 'sqliteExtendedCode' in error ? Number(error.sqliteExtendedCode) : 1;
+  const code = getExtendedSqliteCode(error);
+  if (!(error instanceof Error) || code === null) return error;
   return new DriverAdapterError({
     ...mapSqliteError(code, error.message),
-    originalCode,
+    originalCode: getSqliteCode(error),
     originalMessage: error.message,
   });
 };

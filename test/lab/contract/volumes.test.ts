@@ -1,5 +1,5 @@
 // Volumes, containers that never start, and the archive endpoint, with which agents copy a volume.
-import { Header } from 'tar/header';
+import { Header } from 'tar';
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
 

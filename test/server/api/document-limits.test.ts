@@ -191,8 +191,20 @@ describe.each(graphqlTransports)('over $way', ({ request }) => {
       f: { role: ['MANAGR'], text: 'canary-77' },
     });
     expect(messages).toEqual([
-      'Variable "$f" got an invalid value at "f.role[0]": Value "MANAGR" does not exist in "NodeRole" enum.',
+      'Variable "$f" has invalid value at .role[0]: Value "MANAGR" does not exist in "NodeRole" enum.',
     ]);
+  });
+
+  it.each([
+    ['an unknown field', { text: 'canary-77', colour: 'red' }, 'not to include unknown field "colour".'],
+    ['a misspelt field', { text: 'canary-77', rol: [] }, 'not to include unknown field "rol".'],
+    ['a list', ['canary-77'], 'to be an object.'],
+  ])('does not repeat an input object with %s', async (_, filter, ending) => {
+    const message = `Expected value of type "NodeFilter" ${ending}`;
+    const asVariable = await request(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', { f: filter });
+    expect(asVariable.messages).toEqual([`Variable "$f" has invalid value: ${message}`]);
+    const literal = JSON.stringify(filter).replaceAll(/"(\w+)":/g, '$1:');
+    expect((await request(server, `{ nodes(filter: ${literal}) { totalCount } }`)).messages).toEqual([message]);
   });
 
   it('a name in another letter case gets the correct one as a suggestion', async () => {
@@ -200,7 +212,7 @@ describe.each(graphqlTransports)('over $way', ({ request }) => {
       f: { availability: ['drain'] },
     });
     expect(messages).toEqual([
-      'Variable "$f" got an invalid value at "f.availability[0]": Value "drain" does not exist in "Availability" enum. Did you mean "DRAIN"?',
+      'Variable "$f" has invalid value at .availability[0]: Value "drain" does not exist in "Availability" enum. Did you mean "DRAIN"?',
     ]);
     const inText = await request(server, '{ nodes(filter: { availability: [drain] }) { totalCount } }');
     expect(inText.messages).toEqual([

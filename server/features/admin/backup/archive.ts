@@ -132,7 +132,6 @@ export const unpackBackup = async (
       file,
       cwd: folder,
       strict: true,
-      noChmod: true,
       preserveOwner: false,
       umask: 0o077,
       filter: (path, entry) => {
@@ -165,12 +164,12 @@ export const unpackBackup = async (
 /** Reads a backup to the end and compares each file's checksum with the manifest, without unpacking it. */
 export const verifyArchive = async (file: string, manifest: Manifest): Promise<void> => {
   const checksums = new Map<string, string>();
-  const onReadEntry = (entry: ReadEntry): void => {
+  const onEntry = async (entry: ReadEntry): Promise<void> => {
     const hash = createHash('sha256');
-    entry.on('data', (chunk) => hash.update(chunk));
-    entry.on('end', () => checksums.set(entry.path, hash.digest('hex')));
+    for await (const chunk of entry.body) hash.update(chunk);
+    checksums.set(entry.path, hash.digest('hex'));
   };
-  await translateArchiveErrors(() => list({ file, strict: true, onReadEntry }));
+  await translateArchiveErrors(() => list({ file, strict: true, onEntry }));
   const mismatch = manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
   if (mismatch) throw invalidBackup(`${mismatch.path} was not written correctly; the disk may be failing`);
 };

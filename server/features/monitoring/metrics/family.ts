@@ -1,6 +1,6 @@
 // Metric families and their samples: gauges, counters and histograms.
 // https://prometheus.io/docs/practices/naming/
-import { Histogram } from 'prom-client';
+import { Histogram } from '@prometheus-io/client';
 
 /** A value for every label of the family. An absent value is "". */
 export type MetricLabels = Readonly<Record<string, string>>;

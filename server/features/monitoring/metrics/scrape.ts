@@ -8,7 +8,7 @@ import {
   type Metric,
   Registry,
   type RegistryContentType,
-} from 'prom-client';
+} from '@prometheus-io/client';
 import type { HistogramFamily, MetricSource, Sample } from './family.ts';
 
 type ScrapeFormat = 'text' | 'openmetrics';

@@ -1,6 +1,5 @@
 // Creates spans with the OpenTelemetry SDK and exports them as OTLP over HTTP. This module is loaded only if
-// tracing is enabled. Apart from the URL, the SDK reads its own variables, such as
-// OTEL_EXPORTER_OTLP_HEADERS, OTEL_TRACES_SAMPLER and OTEL_BSP_*.
+// tracing is enabled. The exporter reads its other variables itself, such as OTEL_EXPORTER_OTLP_HEADERS.
 import {
   type Attributes,
   createTraceState,
@@ -14,9 +13,10 @@ import {
 } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
-import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base';
+import { BatchSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace';
 import type { Log } from '../../../platform/log.ts';
 import type { TraceHeaders } from '../../../platform/trace.ts';
+import { readBatchOptions, readProviderOptions } from './sdk-options.ts';
 
 type SpanKindName = 'INTERNAL' | 'SERVER' | 'CLIENT';
 export type SpanStartOptions = { attributes: Attributes; start: number; kind: SpanKindName };
@@ -76,19 +76,20 @@ const withErrorLogging = (exporter: SpanExporter, log: Log): SpanExporter => {
 /** @param url the OTLP endpoint, without `/v1/traces`. */
 export const createExporter = ({ url, version, log }: { url: string; version: string; log: Log }) => {
   const exporter = new OTLPTraceExporter({ url: `${url.replace(/\/$/, '')}/v1/traces` });
-  const processor = new BatchSpanProcessor(withErrorLogging(exporter, log));
+  const processor = new BatchSpanProcessor({ ...readBatchOptions(process.env), exporter: withErrorLogging(exporter, log) });
+  const options = { ...readProviderOptions(process.env), spanProcessors: [processor] };
   const envResource = detectResources({ detectors: [envDetector] });
   const createResource = (name: string) =>
     resourceFromAttributes({ 'service.name': name, 'service.version': version });
   const providers = {
     // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES describe the server.
-    server: new BasicTracerProvider({
+    server: new TracerProvider({
+      ...options,
       resource: createResource('skep-server').merge(envResource),
-      spanProcessors: [processor],
     }),
-    agent: new BasicTracerProvider({
+    agent: new TracerProvider({
+      ...options,
       resource: envResource.merge(resourceFromAttributes({ 'service.name': 'skep-agent' })),
-      spanProcessors: [processor],
     }),
   };
   const tracers = {

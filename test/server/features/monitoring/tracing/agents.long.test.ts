@@ -168,7 +168,7 @@ describe('a server that does not', () => {
     };
     expect(await run({})).toEqual([]);
     expect(await run({ OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url })).toEqual(
-      expect.arrayContaining(['exporter-trace-otlp-http', 'sdk-trace-base']),
+      expect.arrayContaining(['exporter-trace-otlp-http', 'sdk-trace']),
     );
   });
 });
