@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { build } from 'esbuild';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createWorkerQueue } from '../../server/platform/worker-queue.ts';
 import type { ParseOutcome } from './checks.ts';
 import { createInputs, type FuzzTarget } from './inputs.ts';

@@ -1,6 +1,6 @@
 // Generates input for the parsers. A text is a list of repeated fragments, so that a counterexample of a megabyte stays readable.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of stack files look like that.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export type Fragments = readonly (readonly [text: string, times: number])[];
 

@@ -1,7 +1,7 @@
 // Runs ordinary and odd shell scripts on a simulated engine. None may block it or flood its reader.
 
 import { get, type IncomingMessage } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createLogParser } from '../../agent/streams/log-lines.ts';
 import { type Machines, startMachines } from '../../lab/machines.ts';

@@ -1,6 +1,6 @@
 // A stack file that Skep writes, by `stack export` or `stack config`, reads back as the same stack.
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type StackSpecs, toStackFile } from '../../server/features/deploy/stacks/export/to-stack-file.ts';
 import { diffServiceSpec } from '../../server/features/deploy/stacks/plan/compare.ts';

@@ -1,6 +1,6 @@
 // Compares compiled random documents of fast-path fields with graphql's own execution of the same schema.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   executeSync,
   type GraphQLOutputType,

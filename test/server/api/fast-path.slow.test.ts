@@ -1,7 +1,7 @@
 // The fast path in front of Yoga, cached or compiled, returns what graphql's own execution returns at that
 // time for the same key. Each response is compared with that of the same query plus a field that the fast
 // path leaves to Yoga.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { callDocker } from '../../support/docker.ts';

@@ -1,5 +1,5 @@
 // Generates random documents from the schema. Most are valid, but some contain invalid values.
-import fc, { type GeneratorValue } from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type GraphQLField,
   type GraphQLInputType,
@@ -57,14 +57,14 @@ const timestamps = fc.constantFrom(
 );
 const toStringLiteral = (text: string): string => JSON.stringify(text);
 
-const isOneIn = (g: GeneratorValue, odds: number): boolean => g(fc.integer, { min: 1, max: odds }) === 1;
-const pick = <T>(g: GeneratorValue, items: readonly T[]): T => {
+const isOneIn = (g: fc.GeneratorValue, odds: number): boolean => g(fc.integer, { min: 1, max: odds }) === 1;
+const pick = <T>(g: fc.GeneratorValue, items: readonly T[]): T => {
   const found = items[g(fc.nat, { max: items.length - 1 })];
   if (found === undefined) throw new Error('nothing to pick from');
   return found;
 };
 
-const randomLiteral = (g: GeneratorValue, type: GraphQLInputType, depth: number): string => {
+const randomLiteral = (g: fc.GeneratorValue, type: GraphQLInputType, depth: number): string => {
   if (isNonNullType(type)) return randomLiteral(g, type.ofType, depth);
   if (isOneIn(g, 40)) return 'null';
   if (isListType(type))
@@ -83,10 +83,10 @@ const randomLiteral = (g: GeneratorValue, type: GraphQLInputType, depth: number)
 };
 
 /** `waitSeconds` is always 0, so that a mutation never waits for a random time. */
-const randomArgument = (g: GeneratorValue, type: GraphQLInputType): string =>
+const randomArgument = (g: fc.GeneratorValue, type: GraphQLInputType): string =>
   randomLiteral(g, type, 0).replace(/waitSeconds: (?:[^,}]|\}(?=\S))*/g, 'waitSeconds: 0');
 
-const randomField = (g: GeneratorValue, field: GraphQLField<unknown, unknown>, depth: number): string => {
+const randomField = (g: fc.GeneratorValue, field: GraphQLField<unknown, unknown>, depth: number): string => {
   const chosenArgs = field.args.filter((arg) => isRequiredArgument(arg) || isOneIn(g, 3));
   const args = chosenArgs.map(({ name, type }) => `${name}: ${randomArgument(g, type)}`).join(', ');
   const type = getNamedType(field.type);
@@ -97,7 +97,7 @@ const randomField = (g: GeneratorValue, field: GraphQLField<unknown, unknown>, d
   return `${field.name}${args === '' ? '' : `(${args})`}${subselection}`;
 };
 
-const randomSelection = (g: GeneratorValue, type: GraphQLObjectType, depth: number): string => {
+const randomSelection = (g: fc.GeneratorValue, type: GraphQLObjectType, depth: number): string => {
   const all = Object.values(type.getFields());
   const fields = depth < 6 ? all : all.filter((field) => !isCompositeType(getNamedType(field.type)));
   if (fields.length === 0) return '__typename';
@@ -111,7 +111,7 @@ export type RandomDocument = { kind: 'query' | 'mutation' | 'subscription'; quer
 
 export const randomDocument = (
   schema: GraphQLSchema,
-  g: GeneratorValue,
+  g: fc.GeneratorValue,
   kinds: readonly RandomDocument['kind'][],
 ): RandomDocument => {
   const kind = pick(g, kinds);

@@ -1,7 +1,7 @@
 // A page of the audit log has exactly the records that match the filter, also after the clock has jumped, and
 // is read in batches through an index.
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readRecordPages } from '../../../server/audit/export.ts';
 import { type RecordQuery, readRecords } from '../../../server/audit/read-records.ts';

@@ -1,7 +1,7 @@
 // Runs every mutation with random arguments that match the schema. Each ends with a result or an expected
 // refusal, never an internal error, and the server stays up.
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   buildSchema,
   type GraphQLInputType,

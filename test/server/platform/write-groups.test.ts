@@ -1,7 +1,7 @@
 // Waiting writes are committed together. Each is atomic, whatever happens to the others in its group.
 
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { verifyChain } from '../../../server/audit/chain.ts';
 import { createAudit } from '../../../server/audit/record.ts';

@@ -1,6 +1,6 @@
 // Tests the quorum rule against a model of raft. No sequence of allowed steps loses the majority, regardless
 // of overrides and of what engines and users do between steps.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ValidationResult } from '../../../../server/operations/action.ts';
 import { type GuardName, guardNames } from '../../../../server/operations/operation.ts';

@@ -1,6 +1,6 @@
 // A service created from any document shows no difference, however the agent and Docker normalize it, and a
 // changed one does.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { resolveReferences } from '../../../../../agent/commands/service-references.ts';
 import type { Engine } from '../../../../../agent/engine/engine.ts';

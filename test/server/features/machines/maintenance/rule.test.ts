@@ -1,6 +1,6 @@
 // Tests the choice of the next node against a model: whatever fails and recovers, the concurrency limit and
 // quorum hold.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   causesOutage,

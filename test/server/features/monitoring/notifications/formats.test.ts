@@ -1,5 +1,5 @@
 // Whatever a problem says, its message keeps the limits of each service and contains no mention or markup.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { formatNotification } from '../../../../../server/features/monitoring/notifications/formats.ts';
 import type { ProblemNotification } from '../../../../../server/features/monitoring/notifications/notification.ts';
