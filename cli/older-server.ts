@@ -35,4 +35,5 @@ export const isUnknownQueryError = (error: unknown): boolean =>
 
 /** Whether a server rejected a request for a type, field, argument or input field that its schema lacks. */
 export const isSchemaMismatch = (error: Error): boolean =>
-  findUnknownCoordinate(error) !== null || /Field "\w+" is not defined by type |not to include unknown field "/.test(error.message);
+  findUnknownCoordinate(error) !== null ||
+  /Field "\w+" is not defined by type |not to include unknown field "/.test(error.message);

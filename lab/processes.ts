@@ -7,6 +7,7 @@ import { createServer, type ListenOptions, type Server } from 'node:net';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { installNode } from '../scripts/install-node.mjs';
 import type { LabHost } from './host.ts';
 import { prepareDatabaseEnv } from './test-database.ts';
 
@@ -216,6 +217,10 @@ export const getAgentPaths = (dir: string, host: AgentHost): { stateDir: string;
   logPath: join(dir, `agent-${host.hostname}.log`),
 });
 
+/** SKEP_TEST_AGENT_NODE selects another version of Node for the agents, such as `20.19.0`. */
+const getAgentNode = (): string =>
+  process.env.SKEP_TEST_AGENT_NODE ? installNode(process.env.SKEP_TEST_AGENT_NODE) : process.execPath;
+
 /** @param entry the agent bundle. Defaults to the build of this checkout. */
 export const startAgent = async ({
   entry = getDistPath('agent.cjs'),
@@ -227,7 +232,7 @@ export const startAgent = async ({
   const { stateDir, logPath } = getAgentPaths(dir, host);
   let child: ChildProcess | null = null;
   const start = async (): Promise<void> => {
-    const nodeCommand = [process.execPath, entry];
+    const nodeCommand = [getAgentNode(), entry];
     const [command = '', ...args] =
       host.netns === undefined ? nodeCommand : ['nsenter', `--net=${host.netns}`, ...nodeCommand];
     child = spawnWithLog(command, args, createAgentEnv({ ...options, host }), logPath);

@@ -8,11 +8,12 @@ import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { readPackage } from './bundled-packages.mjs';
 import { createLicenseFiles } from './license-notices.mjs';
+import { agentAndClientNodeRange } from './node-versions.mjs';
 import { writeFilesAtomically } from './write-files.mjs';
 
 const run = promisify(execFile);
 const outputFolder = 'dist/client';
-const { version, license, engines } = JSON.parse(readFileSync('package.json', 'utf8'));
+const { version, license } = JSON.parse(readFileSync('package.json', 'utf8'));
 
 /** @param {string} name */
 const toExport = (name) => ({ types: `./${name}.d.ts`, default: `./${name}.js` });
@@ -23,7 +24,7 @@ const manifest = {
   license,
   type: 'module',
   sideEffects: false,
-  engines,
+  engines: { node: agentAndClientNodeRange },
   exports: {
     '.': toExport('client'),
     './documents': toExport('documents'),

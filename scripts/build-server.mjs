@@ -57,11 +57,7 @@ const buildParserWorker = async () => {
  * @param {typeof build} bundle replaces esbuild's `build` for the server itself
  * @returns {Promise<OutputFile[]>}
  */
-export const buildServer = async (
-  entry = 'server/main.ts',
-  outfile = 'dist/server.cjs',
-  bundle = build,
-) => {
+export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/server.cjs', bundle = build) => {
   const parserWorker = await buildParserWorker();
   const { outputFiles, metafile } = await bundle({
     ...bundleOptions,
@@ -78,7 +74,9 @@ export const buildServer = async (
       SKEP_PARSER_WORKER: JSON.stringify(parserWorker.source),
       'import.meta.url': 'bundleUrl',
     },
-    banner: { js: `${hashbang}\n${checkNodeVersion}\nconst bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
+    banner: {
+      js: `${hashbang}\n${checkNodeVersion}\nconst bundleUrl = require('node:url').pathToFileURL(__filename).href;`,
+    },
     plugins: [externalQueryCompilers],
   });
   const compilers = Object.entries(queryCompilers).map(([name, file]) => ({

@@ -1,6 +1,7 @@
 // Derives the client's types of failure and warning codes from the server's lists.
-import { build } from 'esbuild';
 import { Kind, parse, visit } from 'graphql';
+import { warningCodes } from '../server/operations/warning-codes.ts';
+import { failureCodes } from '../server/platform/failure.ts';
 
 /** The schema declares these fields as strings. Only the types of the client narrow them. */
 const codeTypes = new Map([
@@ -35,25 +36,6 @@ export const addCodeScalars = (schema) => {
 };
 
 /**
- * Node 20 cannot import TypeScript, so the lists are bundled first.
- *
- * @param {string} root
- * @returns {Promise<Record<'failureCodes' | 'warningCodes', object>>}
- */
-const loadCodes = async (root) => {
-  const contents = `export { failureCodes } from './server/platform/failure.ts';
-    export { warningCodes } from './server/operations/warning-codes.ts';`;
-  const { outputFiles } = await build({
-    stdin: { contents, resolveDir: root },
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    write: false,
-  });
-  return import(`data:text/javascript,${encodeURIComponent(outputFiles[0]?.text ?? '')}`);
-};
-
-/**
  * `string` as a member would let a misspelt code compile. The placeholder, a convention of Relay, still makes a
  * `switch` need its default case.
  *
@@ -67,11 +49,9 @@ const printUnion = (name, page, codes) =>
     "  | '%future added value';\n",
   ].join('\n');
 
-/** @param {string} root the folder of the checkout */
-export const printCodeTypes = async (root) => {
-  const { failureCodes, warningCodes } = await loadCodes(root);
-  return [
+/** @returns {string} */
+export const printCodeTypes = () =>
+  [
     printUnion('FailureCode', 'errors.md', failureCodes),
     printUnion('WarningCode', 'warnings.md', warningCodes),
   ].join('\n');
-};

@@ -103,7 +103,7 @@ const generateClientDocuments = async (schemas) => {
   const imports =
     "import { ready } from '../ready.ts';\nimport type { FailureCode, WarningCode } from './codes.ts';";
   writeGenerated(file, 'schema.graphql', `${imports}\n${types}\n${printDefaultDocuments(defaults)}`);
-  writeGenerated('client/generated/codes.ts', 'the server’s lists of codes', await printCodeTypes(root));
+  writeGenerated('client/generated/codes.ts', 'the server’s lists of codes', printCodeTypes());
   writeGenerated('client/generated/cache-types.ts', 'schema.graphql', printCacheTypes(schemas.schemaAst));
 };
 

@@ -18,6 +18,7 @@ import { parseArgs } from 'node:util';
 import { cliChunkFolder } from './build-cli.mjs';
 import { queryCompilers } from './build-server.mjs';
 import { hashbang } from './bundle-options.mjs';
+import { agentAndClientNodeRange } from './node-versions.mjs';
 import { npmCommand } from './npm.mjs';
 import { toSbomPath } from './sbom.mjs';
 
@@ -30,7 +31,7 @@ const { version, license, engines } = JSON.parse(readFileSync(join(root, 'packag
  * @property {string} bin the executable, in dist/
  * @property {string[]} files other files in dist/
  * @property {string[]} notices the files in dist/ with the licences of the bundled libraries
- * @property {{ name: string, description: string, os?: string[] }} manifest fields of package.json
+ * @property {{ name: string, description: string, os?: string[], engines?: { node: string } }} manifest fields of package.json
  */
 
 /** @type {ProgramPackage[]} */
@@ -70,6 +71,7 @@ const programs = [
       name: 'skep-agent',
       description: 'The agent of Skep, a GraphQL control plane for Docker Swarm: one on each host.',
       os: ['linux'],
+      engines: { node: agentAndClientNodeRange },
     },
   },
   {
@@ -139,6 +141,7 @@ const stageProgram = ({ folder, bin, files, notices, manifest }, target) => {
   writeJson(join(target, 'package.json'), {
     ...manifest,
     ...commonFields,
+    engines: manifest.engines ?? engines,
     bin: { [manifest.name]: bin },
     files: [bin, noticesFile, sbomFile, ...files, ...(hasUnit ? [unit] : [])],
   });
@@ -151,7 +154,7 @@ const stageLibrary = ({ folder, from, notices }, target) => {
   const path = join(target, 'package.json');
   const manifest = JSON.parse(readFileSync(requireBuilt(path), 'utf8'));
   addSbom(manifest.name, target);
-  writeJson(path, { ...manifest, ...commonFields });
+  writeJson(path, { ...manifest, ...commonFields, engines: manifest.engines });
 };
 
 /** @type {(folder: string, destination: string) => void} */

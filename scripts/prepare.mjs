@@ -1,6 +1,6 @@
 // Makes a checkout ready to run: installs packages, generates the Prisma client and builds, skipping what is up to date.
 // It runs right after `git clone`, so it imports no packages.
-import { minNodeMajor } from './node-versions.mjs';
+
 import { spawn } from 'node:child_process';
 import {
   appendFileSync,
@@ -24,6 +24,7 @@ import {
 import { withLock } from './file-lock.mjs';
 import { unlinkTemporaryClone } from './git-install.mjs';
 import { hashFiles, readStamp } from './hash-files.mjs';
+import { minNodeMajor } from './node-versions.mjs';
 import { arePackagesInstalled, npmCommand } from './npm.mjs';
 
 const logPath = '.lab/prepare.log';

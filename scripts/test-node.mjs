@@ -1,4 +1,4 @@
-// `npm run test:node -- 24 [vitest arguments]`: builds and tests a copy of this checkout with another version of Node,
+// `npm run test:node -- 26.0.0 [vitest arguments]`: builds and tests a copy of this checkout with another version of Node,
 // on simulated engines. The copy is cached in .lab/checkouts. With `--prepare`, it is built but no tests run.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
@@ -64,7 +64,7 @@ const runTests = (copy) => {
 };
 
 const main = () => {
-  if (!/^\d+(\.\d+){0,2}$/.test(version)) throw new Error('which Node? npm run test:node -- 24, or 20.19.0');
+  if (!/^\d+(\.\d+){0,2}$/.test(version)) throw new Error('which Node? npm run test:node -- 26, or 26.0.0');
   const copy = join(root, '.lab/checkouts', version);
   // A concurrent run would replace the files while the tests use them.
   return withLock(

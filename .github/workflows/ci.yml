@@ -23,7 +23,7 @@ jobs:
     timeout-minutes: 90
     # The tests need Debian's Chromium package, and the privileges to run Docker Engines in their own namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size 4g
     steps:
       - uses: actions/checkout@v6
@@ -46,7 +46,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - name: Install, build and pack
         run: npm run pack
       # With CI=true, the lack of real engines and of a browser would be a failure.

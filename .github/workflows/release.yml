@@ -18,7 +18,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - name: Check that the tag names the version in package.json
         run: |
           version=$(node --print "require('./package.json').version")

@@ -19,7 +19,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # npm reads only the lock file, so nothing is installed.
       - run: npm run audit
 
@@ -39,14 +39,14 @@ jobs:
           - SKEP_TEST_REPETITIONS=all bash .ci/run
           - bash .ci/run --unit && npm test -- --postgres
           - bash .ci/run --unit && npm run promises
-          - bash .ci/run --unit && npm run test:node -- 20.19.0
-          - bash .ci/run --unit && npm run test:node -- 26
+          - bash .ci/run --unit && npm run test:node -- 26.0.0
+          - SKEP_TEST_AGENT_NODE=20.19.0 bash .ci/run --slow
           - npm run manual:build
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     # The tests need Debian's Chromium package, and the privileges to run Docker Engines in their own namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size 4g
     steps:
       - uses: actions/checkout@v6
@@ -63,7 +63,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size 4g
     steps:
       - uses: actions/checkout@v6

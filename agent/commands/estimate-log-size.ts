@@ -101,7 +101,7 @@ export async function estimateLogSize(
 
   let maxRecords = Infinity;
   // A response also ends at a corrupt line, so even a short head is checked from the end.
-  for (let tail = head.records + 1; tail < maxRecords; ) {
+  for (let tail = head.records + 1; tail < maxRecords;) {
     const point = await readPoint(tail);
     if (point === null) break;
     if (point.at !== null && point.at <= firstAt) maxRecords = tail;

@@ -39,7 +39,7 @@ export function openJournalFile(path: string) {
 
   /** A short write is continued, so that the cause is thrown. */
   function write(data: Buffer, position: number): void {
-    for (let offset = 0; offset < data.length; ) {
+    for (let offset = 0; offset < data.length;) {
       offset += writeSync(handle, data, offset, data.length - offset, position + offset);
       sizeBytes = Math.max(sizeBytes, position + offset);
     }

@@ -14,8 +14,7 @@ import { replaceFile } from '../durable-file.ts';
  * the signature is not the server's.
  */
 export type ReceiveResult =
-  | { readonly kept: SignedHead }
-  | { readonly refused: SignedHead; readonly by: SignedHead | null };
+  { readonly kept: SignedHead } | { readonly refused: SignedHead; readonly by: SignedHead | null };
 
 export type AuditHeadStore = ReturnType<typeof openAuditHeadStore>;
 

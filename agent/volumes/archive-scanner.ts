@@ -102,7 +102,7 @@ export function createArchiveScanner({ withDigest }: { withDigest: boolean }) {
 
   return {
     write: (chunk: Buffer): void => {
-      for (let start = 0; start < chunk.length; ) start += readPart(chunk, start);
+      for (let start = 0; start < chunk.length;) start += readPart(chunk, start);
     },
     /** The size of the entries so far, as in `VolumeSummary`. */
     bytes: (): number => bytes,

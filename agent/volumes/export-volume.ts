@@ -92,7 +92,7 @@ function createChunkWriter(channel: AgentChannel<'ExportVolume'>) {
     length = 0;
   };
   const write = async (data: Buffer): Promise<void> => {
-    for (let start = 0; start < data.length; ) {
+    for (let start = 0; start < data.length;) {
       const copied = data.copy(buffer, length, start);
       start += copied;
       length += copied;

@@ -70,7 +70,7 @@ export function parseHeader(block: Buffer, records: ReadonlyMap<string, string>)
  */
 export function parsePaxRecords(text: string): Map<string, string> {
   const records = new Map<string, string>();
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const space = text.indexOf(' ', start);
     const equals = text.indexOf('=', space);
     const end = start + Number(text.slice(start, space));

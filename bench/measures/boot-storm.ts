@@ -61,7 +61,7 @@ const measureLoop = async (context: MeasureContext, count: number): Promise<numb
       Availability: 'drain',
     });
     const node = manager.getNode((await worker.info()).Swarm.NodeID);
-    for (let isUpdated = false; !isUpdated; ) {
+    for (let isUpdated = false; !isUpdated;) {
       const { Version, Spec } = (await node.inspect()) as EngineNode;
       const spec = { ...Spec, Availability: 'active', Labels: { [label.key]: label.value } };
       try {

@@ -27,7 +27,7 @@ const environmentVariables: readonly (readonly [string, string])[] = [
   ['CI', 'If set, skep does not ask before a risky change, even on a terminal.'],
   ['BROWSER', 'Program that skep login opens its link with; default: the browser of the desktop.'],
   ['HTTPS_PROXY', 'Proxy for https servers; HTTP_PROXY is for http. NO_PROXY lists exceptions.'],
-  ['XDG_CACHE_HOME', 'Folder that contains skep/, the compile cache of Node 22 and later; default ~/.cache.'],
+  ['XDG_CACHE_HOME', 'Folder that contains skep/, the compile cache of Node; default ~/.cache.'],
   ['XDG_CONFIG_HOME', 'Folder that contains skep/contexts.json; default ~/.config.'],
 ];
 

@@ -86,7 +86,7 @@ const receiveArchive = async (
     (free, other) => free - measureVolume(other),
     engine.disk.capacityBytes,
   );
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const block = await readExactly(BLOCK_SIZE);
     if (block.length === 0 || block.every((byte) => byte === 0)) break;
     if (block.length < BLOCK_SIZE) throw new ApiError(500, 'unexpected EOF');
@@ -94,7 +94,7 @@ const receiveArchive = async (
     if (type !== 'File') continue;
     const name = path.slice(folder.length + 1);
     files.set(name, 0);
-    for (let left = size; left > 0; ) {
+    for (let left = size; left > 0;) {
       const chunk = await read(left);
       if (chunk.length === 0) throw new ApiError(500, 'unexpected EOF');
       freeBytes -= chunk.length;

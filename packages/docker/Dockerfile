@@ -1,8 +1,8 @@
 # Server and agent as images, from what `npm run pack` left in dist/. In the checkout's folder:
 #   docker build --file packages/docker/Dockerfile --target server --tag skep-server .
 #   docker build --file packages/docker/Dockerfile --target agent --tag skep-agent .
-# BASE can be any image with Node 20.19, or 22.3 or newer, and a user `node`.
-ARG NODE=24
+# BASE can be any image with Node 26 or newer, and a user `node`.
+ARG NODE=26
 ARG BASE=node:${NODE}-bookworm-slim
 
 FROM ${BASE} AS agent

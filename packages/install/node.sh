@@ -82,11 +82,12 @@ download_release() {
   return 1
 }
 
-# Sets $checksums: those of the server's operator, or else those of the newest long-term release for this platform.
+# Sets $checksums: those of the server's operator, or else those of a long-term release for this platform.
 get_checksums() {
   checksums=$node_checksums
   [ -z "$checksums" ] || return 0
   case $platform in
+    # Later releases need libatomic, which minimal hosts lack. That is one reason why the server's Node.js may not run.
     linux-x64 | linux-x64-musl | linux-arm64 | linux-ppc64le | linux-s390x) major=24 ;;
     # Later releases have no build for 32-bit ARM.
     linux-armv7l) major=22 ;;

@@ -103,8 +103,13 @@ const foundValuePattern = /(Expected value of type .*?)(?:[,;] found|(?<=\?) Fou
  * secrets and messages end up in logs.
  */
 const sanitizeMessage = (message: string): string => {
-  const withoutValue = message.replace(foundValuePattern, (_, text: string) => (text.endsWith('?') ? text : `${text}.`));
-  const sanitized = toSingleLine(redactText(withoutValue)).replace(/ ?Did you mean [^?]*\?/g, keepCaseSuggestion);
+  const withoutValue = message.replace(foundValuePattern, (_, text: string) =>
+    text.endsWith('?') ? text : `${text}.`,
+  );
+  const sanitized = toSingleLine(redactText(withoutValue)).replace(
+    / ?Did you mean [^?]*\?/g,
+    keepCaseSuggestion,
+  );
   return sanitized.length > maxMessageLength ? `${sanitized.slice(0, maxMessageLength)}…` : sanitized;
 };
 

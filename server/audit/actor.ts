@@ -6,14 +6,7 @@
  * INSTALL_LINE: an install command that joins or removes one of its hosts.
  */
 type ActorKind =
-  | 'API_KEY'
-  | 'PERSON'
-  | 'AGENT'
-  | 'SYSTEM'
-  | 'EXTERNAL'
-  | 'ANONYMOUS'
-  | 'GIT_SOURCE'
-  | 'INSTALL_LINE';
+  'API_KEY' | 'PERSON' | 'AGENT' | 'SYSTEM' | 'EXTERNAL' | 'ANONYMOUS' | 'GIT_SOURCE' | 'INSTALL_LINE';
 export type Actor = {
   kind: ActorKind;
   id: string;

@@ -37,7 +37,7 @@ export async function* readRecordPages(
     readUpTo: Math.max(fromSeq - 1, afterSeq),
     rows: [] as Row[],
   }));
-  for (let upTo = 0; upTo < toSeq; ) {
+  for (let upTo = 0; upTo < toSeq;) {
     for (const reader of readers) {
       const { filter, readUpTo: above } = reader;
       if (reader.rows.length > 0 || above >= toSeq) continue;

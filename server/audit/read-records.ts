@@ -100,7 +100,7 @@ export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promis
   const ranges = await narrowByTime(sql, await findRange(sql, query), filter);
   for (const range of order === 'asc' ? ranges : ranges.toReversed())
     for (const search of searches)
-      for (let remaining = trimToPage(range); remaining !== null; ) {
+      for (let remaining = trimToPage(range); remaining !== null;) {
         await yieldIfDue();
         const { rows, rest } = await readBatch(sql, search, remaining, take);
         if (rows.length > 0) addToPage(rows);

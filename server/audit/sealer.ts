@@ -151,7 +151,7 @@ export const createAuditSealer = ({
         log.error({ file }, 'a sealed file is missing or was changed: its records are not deleted');
         return;
       }
-      for (let upTo = fromSeq; upTo <= toSeq; ) {
+      for (let upTo = fromSeq; upTo <= toSeq;) {
         upTo = Math.min(upTo + deleteBatchSize, toSeq + 1);
         const seq = { lt: upTo };
         const isDeleted = await auditLogLock.tryDelete(() =>

@@ -60,7 +60,7 @@ export const createVerifyAudit =
             message: `${source} does not match: ${hash === null ? 'the record is missing' : 'the record had another hash'}`,
           };
 
-    for (let after = { at: new Date(0), seq: 0 }; ; ) {
+    for (let after = { at: new Date(0), seq: 0 }; ;) {
       const rows = await read.auditHead.findMany({
         where: { OR: [{ at: { gt: after.at } }, { at: after.at, seq: { gt: after.seq } }] },
         orderBy: [{ at: 'asc' }, { seq: 'asc' }],

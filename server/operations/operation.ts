@@ -86,12 +86,7 @@ export type Guard = FindingDetails & {
 
 /** UNKNOWN means that Skep could not find out which tasks the change moves. */
 type DataRisk =
-  | 'STARTS_WITHOUT_DATA'
-  | 'DROPS_DATA'
-  | 'TWO_WRITERS'
-  | 'LEAVES_SWARM'
-  | 'CONTRADICTS_PIN'
-  | 'UNKNOWN';
+  'STARTS_WITHOUT_DATA' | 'DROPS_DATA' | 'TWO_WRITERS' | 'LEAVES_SWARM' | 'CONTRADICTS_PIN' | 'UNKNOWN';
 
 export type Warning = FindingDetails & {
   code: WarningCode;

@@ -26,8 +26,7 @@ export const inactiveInfo = {
 
 /** A status and JSON body, or a function that handles the response itself. */
 type FakeResponse =
-  | { status?: number; body?: unknown }
-  | ((request: EngineRequest, response: ServerResponse) => void);
+  { status?: number; body?: unknown } | ((request: EngineRequest, response: ServerResponse) => void);
 
 /** A request as the engine received it, without the version prefix in its path. */
 interface EngineRequest {

@@ -7,11 +7,13 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { installNode } from '../../scripts/install-node.mjs';
 import { type Relay, startRelay } from '../support/relay.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 const run = promisify(execFile);
+const oldestNode = installNode('20.19.0');
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** A folder as npm leaves it: the package and what it depends on, and nothing of this checkout. */
@@ -69,13 +71,13 @@ describe('the package in a plain Node program', () => {
       { input },
     );
   };
-  const start = (flags: string[]) => {
+  const start = (node: string) => {
     const env = {
       ...process.env,
       URL_OF_SKEP: `http://127.0.0.1:${relay.port}`,
       KEY: system.server.adminKey,
     };
-    const child = spawn(process.execPath, [...flags, 'follow.mjs'], { cwd: folder, env });
+    const child = spawn(node, ['follow.mjs'], { cwd: folder, env });
     children.push(child);
     const messages: unknown[] = [];
     let stderr = '';
@@ -87,13 +89,11 @@ describe('the package in a plain Node program', () => {
     return { messages, ended, stderr: () => stderr };
   };
 
-  // Node 20 has its own socket behind a flag; newer ones have it without.
-  const isOld = Number(process.versions.node.split('.')[0]) < 22;
-  it.each<[string, string[]]>([
-    ['the socket of the package ws', isOld ? [] : ['--no-experimental-websocket']],
-    ['Node’s own socket', isOld ? ['--experimental-websocket', '--no-warnings'] : []],
-  ])('keeps a subscription across a broken connection, with %s, and exits by itself', async (_, flags) => {
-    const { messages, ended, stderr } = start(flags);
+  it.each<[string, string]>([
+    ['the socket of the package ws on Node 20', oldestNode],
+    ['Node’s own socket', process.execPath],
+  ])('keeps a subscription across a broken connection, with %s, and exits by itself', async (_, node) => {
+    const { messages, ended, stderr } = start(node);
     await until(() => messages.length >= 2 || stderr() !== '', 'the program listens');
     await label('first');
     await until(() => messages.length >= 3 || stderr() !== '', 'the first label is reported');
@@ -116,7 +116,7 @@ describe('the package in a plain Node program', () => {
 
   it('reports that ws is missing', async () => {
     rmSync(join(folder, 'node_modules/ws'), { recursive: true });
-    const { ended, stderr } = start(isOld ? [] : ['--no-experimental-websocket']);
+    const { ended, stderr } = start(oldestNode);
     expect(await ended).toBe(1);
     expect(stderr()).toContain('ws');
   });

@@ -39,7 +39,12 @@ export const startFuzzer = async ({ timeoutMs, maxTimes }: { timeoutMs: number; 
         counts[await queue.run({ target, input }, 1)] += 1;
       });
       // Shrinking is off: each step could take the whole time cap, and the inputs are short lists already.
-      await fc.assert(property, { ...options, endOnFailure: true, includeErrorInReport: true });
+      await fc.assert(property, {
+        ...options,
+        endOnFailure: true,
+        noDefaultPlugins: true,
+        plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+      });
       return counts;
     },
     stop: queue.stop,

@@ -3,13 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { prepareDatabaseEnv } from '../../lab/test-database.ts';
-import {
-  openSqlite,
-  type Sqlite,
-  type SqliteValue,
-} from '../../server/platform/database/open-sqlite.ts';
-import { getSqliteCode } from '../../server/platform/database/sqlite-code.ts';
+import { openSqlite, type Sqlite, type SqliteValue } from '../../server/platform/database/open-sqlite.ts';
 import { numberPlaceholders, types } from '../../server/platform/database/postgres/statements.ts';
+import { getSqliteCode } from '../../server/platform/database/sqlite-code.ts';
 import { until } from './until.ts';
 
 /**

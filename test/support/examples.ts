@@ -1,10 +1,9 @@
 // Sets up the programs of docs/examples in a folder, as a reader does.
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { transform } from 'esbuild';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -21,8 +20,5 @@ export const installExamples = async (folder: string): Promise<void> => {
   cpSync(join(root, 'dist/client'), join(folder, 'node_modules/@skep/client'), { recursive: true });
   for (const name of ['@apollo', '@urql', 'graphql-ws', 'relay-runtime', 'rxjs', 'ws'])
     symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
-  // Node 24 strips the types by itself, but the tests also run on Node 20.
-  const { code } = await transform(readFileSync(join(folder, 'typed-client.mts'), 'utf8'), { loader: 'ts' });
-  writeFileSync(join(folder, 'typed-client.mjs'), code);
   await runRelayCompiler(folder);
 };

@@ -21,7 +21,12 @@ import {
   TypeNameMetaFieldDef,
   type VariableValues,
 } from 'graphql';
-import { collectFields, collectSubfields, type FieldDetailsList, type GroupedFieldSet } from 'graphql/execution/collectFields.js';
+import {
+  collectFields,
+  collectSubfields,
+  type FieldDetailsList,
+  type GroupedFieldSet,
+} from 'graphql/execution/collectFields.js';
 import type { Permission } from '../../access/permissions.ts';
 import type { Context } from '../../graphql/context.ts';
 import { getFieldDependency, getFieldPermission } from '../../graphql/projection.ts';
@@ -118,7 +123,9 @@ const compile = (
       each.kind === Kind.FRAGMENT_DEFINITION ? [[each.name.value, each]] : [],
     ),
   );
-  const fragmentDetails = Object.fromEntries(Object.entries(fragments).map(([name, definition]) => [name, { definition }]));
+  const fragmentDetails = Object.fromEntries(
+    Object.entries(fragments).map(([name, definition]) => [name, { definition }]),
+  );
   const permissions = new Set<Permission>();
   let dependsOnEvents = false;
   let isVolatile = false;
@@ -204,11 +211,7 @@ const compile = (
     };
   };
 
-  const createObjectWriter = (
-    type: GraphQLObjectType,
-    fields: GroupedFieldSet,
-    isRoot: boolean,
-  ): Writer => {
+  const createObjectWriter = (type: GraphQLObjectType, fields: GroupedFieldSet, isRoot: boolean): Writer => {
     const fieldWriters = [...fields].map(([key, details], index) => ({
       prefix: `${index === 0 ? '' : ','}${JSON.stringify(key)}:`,
       write: createFieldWriter(type, key, details, isRoot),
@@ -222,7 +225,14 @@ const compile = (
 
   const root = schema.getQueryType();
   if (!root || operation.operation !== OperationTypeNode.QUERY) return bailOut();
-  const { groupedFieldSet } = collectFields(schema, fragmentDetails, variables, root, operation.selectionSet, true);
+  const { groupedFieldSet } = collectFields(
+    schema,
+    fragmentDetails,
+    variables,
+    root,
+    operation.selectionSet,
+    true,
+  );
   const write = createObjectWriter(root, groupedFieldSet, true);
   return { permissions: [...permissions], dependsOnEvents, isVolatile, write };
 };

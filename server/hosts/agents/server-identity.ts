@@ -45,8 +45,7 @@ export const parseServerKey = (pem: string | Buffer) => {
 };
 
 type KeyFile =
-  | { kind: 'valid'; key: ServerKey }
-  | { kind: 'missing' | 'invalid' | 'unreadable'; message: string };
+  { kind: 'valid'; key: ServerKey } | { kind: 'missing' | 'invalid' | 'unreadable'; message: string };
 
 /** A link without a target, such as a secret that is not mounted, is unreadable and not missing. */
 export const readKeyFile = (file: string): KeyFile => {

@@ -1,6 +1,7 @@
 // Recognizes errors that damaged data causes, and remembers the first of them.
-import { getSqliteCode } from './sqlite-code.ts';
+
 import type { SqlDriverAdapterFactory, SqlQueryable } from '@prisma/driver-adapter-utils';
+import { getSqliteCode } from './sqlite-code.ts';
 
 /** PostgreSQL's codes are `data_corrupted` and `index_corrupted`. Its `XX000` is any internal error. */
 const damageCodePattern = /^(SQLITE_CORRUPT\w*|SQLITE_NOTADB|XX001|XX002)$/;

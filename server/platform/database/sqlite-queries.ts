@@ -9,7 +9,7 @@ import {
   type SqlQueryable,
 } from '@prisma/driver-adapter-utils';
 import { LRUCache } from 'lru-cache';
-import { type Sqlite, type SqliteStatement, type SqliteValue } from './open-sqlite.ts';
+import type { Sqlite, SqliteStatement, SqliteValue } from './open-sqlite.ts';
 import { getExtendedSqliteCode, getSqliteCode } from './sqlite-code.ts';
 
 /** The size of each prepared statement cache. Preparing a statement costs about as much as running it. */

@@ -28,10 +28,6 @@ export const createWriteScope = () => {
         return await scopes.run(scope, () => work(() => current === scope));
       } finally {
         current = null;
-        // While AsyncLocalStorage is enabled, Node 20 tracks every promise of the process, which is a fifth
-        // of the cost of a cached response. Code that a finished write started may keep or lose its scope,
-        // but never gets that of a later write.
-        scopes.disable();
       }
     },
   };

@@ -33,9 +33,7 @@ export type GossipView = { gaps: GossipGap[]; areConnected: (a: string, b: strin
  * - UNREPORTED: the agent has no list that belongs to the node's address.
  */
 type Peers =
-  | { state: 'LISTED'; addresses: ReadonlySet<string> }
-  | { state: 'TOO_MANY' }
-  | { state: 'UNREPORTED' };
+  { state: 'LISTED'; addresses: ReadonlySet<string> } | { state: 'TOO_MANY' } | { state: 'UNREPORTED' };
 
 /** `peers` come from the agent's last report, which is outdated unless the agent is connected. */
 type GossipMember = { nodeId: string; address: string; peers: Peers; isAgentConnected: boolean };

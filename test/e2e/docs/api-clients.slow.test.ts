@@ -51,7 +51,7 @@ afterAll(() => manual?.system.stop());
 
 /** Starts a command in the reader's folder, until the current test ends. */
 const startProgram = (command: string, setup = variables) => {
-  const script = manual.localize(`${setup}\nexec env ${command.replace('.mts', '.mjs')}`);
+  const script = manual.localize(`${setup}\nexec env ${command}`);
   const env = { PATH: `${dirname(process.execPath)}:${process.env.PATH}`, HOME: folder };
   // The process group lets the test also end the children of a script.
   const child = spawn('bash', ['-e', '-c', script], { cwd: folder, env, detached: true });

@@ -25,7 +25,7 @@ const examples = [
   'bash curl.sh',
   'node fetch.mjs',
   'python3 skep.py',
-  'node typed-client.mjs',
+  'node typed-client.mts',
   'node urql.mjs',
   'node apollo.mjs',
   'node relay/main.js',

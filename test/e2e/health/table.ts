@@ -177,7 +177,7 @@ const runCase = async (lab: HealthLab, row: Case): Promise<void> => {
 /** The cases share one swarm, so one that ends in another swarm comes last. */
 const describeCases = (title: string, options: SwarmOptions, cases: Case[]): void => {
   describe.concurrent(`${title}, on ${enginesLabel}`, () => {
-    describe.sequential('each fault', () => {
+    describe('each fault', { concurrent: false }, () => {
       let lab: HealthLab;
       beforeAll(async () => {
         lab = await startHealthLab(options);

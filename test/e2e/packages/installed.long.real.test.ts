@@ -66,14 +66,8 @@ const sources = {
   'the packed packages': async (folder: string) =>
     `(cd '${root}' && npm run pack -- --to '${folder}/dist/npm')\n${installPackages}\n${copyPackagedUnit}`,
 };
-const installations = repetitions(
-  [{ npm: '12', node: '24' }],
-  [
-    { npm: '11', node: '22' },
-    { npm: '10', node: '20' },
-  ],
-).flatMap((versions) =>
-  Object.entries(sources).map(([source, prepare]) => ({ ...versions, source, prepare })),
+const installations = repetitions([{ npm: '12', node: '26' }], [{ npm: '11', node: '26' }]).flatMap(
+  (versions) => Object.entries(sources).map(([source, prepare]) => ({ ...versions, source, prepare })),
 );
 
 describe.skipIf(findRealEngineBlocker() !== null)('installed programs, on real engines 20.10', () => {

@@ -1,11 +1,11 @@
-// Runs the build with other Node versions from the npm registry, on SIMULATED engines: the server with the
-// oldest supported one, and a single-file agent with both.
+// Runs the build with the oldest Node versions that it supports, from the npm registry, on SIMULATED engines.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { agentAndClientNodeRange, minNodeMajor } from '../../../scripts/node-versions.mjs';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -66,7 +66,7 @@ describe('the build', () => {
     }, `the agent on Node ${version} has reported`);
   });
 
-  it.each([oldest, '24'])('runs the server with Node %s', async (version) => {
+  it.each([`${minNodeMajor}.0.0`])('runs the server with Node %s', async (version) => {
     const child = spawn(await fetchNode(version), [join(dist, 'server.cjs')], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { SKEP_DATA_DIR: join(system.dir, `data-${version}`), SKEP_PORT: '0' },
@@ -88,8 +88,26 @@ describe('the build', () => {
     expect(await response.json()).toEqual({ data: { verifyAudit: { ok: true } } });
   });
 
-  it('declares its minimum Node version in package.json', () => {
+  it.each([oldest, '24'])(
+    'says that the server needs a newer Node than %s, and changes nothing',
+    async (version) => {
+      const data = join(system.dir, `data-${version}`);
+      const started = run(await fetchNode(version), [join(dist, 'server.cjs')], {
+        env: { SKEP_DATA_DIR: data, SKEP_PORT: '0' },
+      });
+      await expect(started).rejects.toMatchObject({
+        code: 2,
+        stderr: expect.stringMatching(
+          `^skep-server: the server needs Node 26 or newer, but .+ is v${version}`,
+        ),
+      });
+      expect(existsSync(data)).toBe(false);
+    },
+  );
+
+  it('declares these versions', () => {
     const { engines } = JSON.parse(readFileSync(join(dist, '../package.json'), 'utf8'));
-    expect(engines.node).toBe(`^${oldest.replace(/\.0$/, '')} || >=22.3`);
+    expect(engines.node).toBe(`>=${minNodeMajor}`);
+    expect(agentAndClientNodeRange).toBe(`^${oldest.replace(/\.0$/, '')} || >=22.3`);
   });
 });

@@ -98,7 +98,12 @@ const toExpectedResponse = (query: string, recorded: any): unknown => {
   if (query.startsWith('query ServerVersion')) return { serverVersion: version };
   // No agent is connected, which may be the server's own fault, so it offers no recovery yet.
   if (query.startsWith('query Clusters'))
-    return { clusters: recorded.clusters.map((cluster: any) => ({ ...cluster, ...(cluster.recoveryPlan && { recoveryPlan: null }) })) };
+    return {
+      clusters: recorded.clusters.map((cluster: any) => ({
+        ...cluster,
+        ...(cluster.recoveryPlan && { recoveryPlan: null }),
+      })),
+    };
   if (!query.startsWith('query GitSources')) return recorded;
   // This server can read neither the cluster nor the repository, so it must not claim that a stack is synced.
   const gitSources = recorded.gitSources.map((source: { state: string }) =>

@@ -201,10 +201,14 @@ describe.each(graphqlTransports)('over $way', ({ request }) => {
     ['a list', ['canary-77'], 'to be an object.'],
   ])('does not repeat an input object with %s', async (_, filter, ending) => {
     const message = `Expected value of type "NodeFilter" ${ending}`;
-    const asVariable = await request(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', { f: filter });
+    const asVariable = await request(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', {
+      f: filter,
+    });
     expect(asVariable.messages).toEqual([`Variable "$f" has invalid value: ${message}`]);
     const literal = JSON.stringify(filter).replaceAll(/"(\w+)":/g, '$1:');
-    expect((await request(server, `{ nodes(filter: ${literal}) { totalCount } }`)).messages).toEqual([message]);
+    expect((await request(server, `{ nodes(filter: ${literal}) { totalCount } }`)).messages).toEqual([
+      message,
+    ]);
   });
 
   it('a name in another letter case gets the correct one as a suggestion', async () => {

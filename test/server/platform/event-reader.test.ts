@@ -45,7 +45,7 @@ it('returns all events of a topic from any cursor, once, in order and as written
     const until = random.pick([written.length, from + random.below(written.length - from)]);
     const all: Record<string, unknown>[][] = [[], []];
     for (const [index, { reader }] of [events, again].entries())
-      for (let seq = from; seq < until; ) {
+      for (let seq = from; seq < until;) {
         const page = await reader.page(topic, seq, until);
         expect(page.events.length).toBeLessThanOrEqual(pageSize);
         expect(page.to).toBeGreaterThan(seq);

@@ -37,7 +37,7 @@ export const createMemoryReader = (files: TestFiles): CommitReader => {
       id,
       bytes: content.length,
     });
-    for (let folder = path; folder !== ''; ) {
+    for (let folder = path; folder !== '';) {
       folder = posix.dirname(folder).replace(/^\.$/, '');
       tree.set(folder, {
         kind: 'folder',

@@ -176,7 +176,7 @@ export const playSyncModel = async (
 
   await settle();
   for (let round = 0; round < rounds; round += 1)
-    for (const remaining = Object.entries(steps); remaining.length > 0; ) {
+    for (const remaining = Object.entries(steps); remaining.length > 0;) {
       const [title, step] = at(remaining.splice(random.below(remaining.length), 1), 0);
       const stack = random.pick([plain, pruned, manual]);
       log.push(`${title} (${stack})`);

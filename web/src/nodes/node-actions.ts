@@ -15,14 +15,7 @@ import { formatNamesOrCount, plural } from '../ui/format.ts';
 import type { NodeSummary } from './state.ts';
 
 export type NodeActionName =
-  | 'activate'
-  | 'withdraw'
-  | 'pause'
-  | 'drain'
-  | 'promote'
-  | 'demote'
-  | 'decommission'
-  | 'remove';
+  'activate' | 'withdraw' | 'pause' | 'drain' | 'promote' | 'demote' | 'decommission' | 'remove';
 
 export type NodeActionOptions = {
   deadlineSeconds?: number;

@@ -10,9 +10,7 @@ type Dated = { at: string; clusterId: string };
 type Period = Dated & { endedAt: string | null };
 
 export type TimelineItem<Change, Outage, Gap> =
-  | (Change & { type: 'change' })
-  | (Outage & { type: 'outage' })
-  | (Gap & { type: 'gap' });
+  (Change & { type: 'change' }) | (Outage & { type: 'outage' }) | (Gap & { type: 'gap' });
 
 const getEndMs = ({ endedAt }: Period): number =>
   endedAt === null ? Number.POSITIVE_INFINITY : Date.parse(endedAt);

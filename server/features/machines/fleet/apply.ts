@@ -72,7 +72,7 @@ const executeSteps = async (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<
       unit: 'steps',
     });
   const getStepKind = (index: number): string | undefined => plan.keys[index]?.split(':', 1)[0];
-  for (let first = 0; first < targets.length; ) {
+  for (let first = 0; first < targets.length;) {
     const kind = getStepKind(first);
     let end = first + 1;
     while (end < targets.length && parallelStepKinds.has(kind ?? '') && getStepKind(end) === kind) end += 1;

@@ -16,8 +16,7 @@ const maxPeers = 2;
 const maxErrorLength = 300;
 
 type Lookup =
-  | { result: 'FOUND' | 'DENIED' | 'OTHER' | 'INCONCLUSIVE' }
-  | { result: 'UNREACHABLE'; error: string };
+  { result: 'FOUND' | 'DENIED' | 'OTHER' | 'INCONCLUSIVE' } | { result: 'UNREACHABLE'; error: string };
 
 export type RegistryTester = ReturnType<typeof createRegistryTester>;
 

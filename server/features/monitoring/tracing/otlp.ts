@@ -76,7 +76,10 @@ const withErrorLogging = (exporter: SpanExporter, log: Log): SpanExporter => {
 /** @param url the OTLP endpoint, without `/v1/traces`. */
 export const createExporter = ({ url, version, log }: { url: string; version: string; log: Log }) => {
   const exporter = new OTLPTraceExporter({ url: `${url.replace(/\/$/, '')}/v1/traces` });
-  const processor = new BatchSpanProcessor({ ...readBatchOptions(process.env), exporter: withErrorLogging(exporter, log) });
+  const processor = new BatchSpanProcessor({
+    ...readBatchOptions(process.env),
+    exporter: withErrorLogging(exporter, log),
+  });
   const options = { ...readProviderOptions(process.env), spanProcessors: [processor] };
   const envResource = detectResources({ detectors: [envDetector] });
   const createResource = (name: string) =>

@@ -15,7 +15,9 @@ const parseNumber = (text: string | undefined): number | undefined =>
 
 const readSampler = (env: NodeJS.ProcessEnv): Sampler => {
   const [, parentBased, name] =
-    /^(parentbased_)?(always_on|always_off|traceidratio)$/.exec(env.OTEL_TRACES_SAMPLER?.trim().toLowerCase() ?? '') ?? [];
+    /^(parentbased_)?(always_on|always_off|traceidratio)$/.exec(
+      env.OTEL_TRACES_SAMPLER?.trim().toLowerCase() ?? '',
+    ) ?? [];
   const root =
     name === 'traceidratio'
       ? new TraceIdRatioBasedSampler(parseNumber(env.OTEL_TRACES_SAMPLER_ARG) ?? 1)
@@ -28,9 +30,11 @@ const readSampler = (env: NodeJS.ProcessEnv): Sampler => {
 export const readProviderOptions = (env: NodeJS.ProcessEnv): TracerProviderOptions => ({
   sampler: readSampler(env),
   spanLimits: {
-    attributeCountLimit: parseNumber(env.OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT) ?? parseNumber(env.OTEL_ATTRIBUTE_COUNT_LIMIT),
+    attributeCountLimit:
+      parseNumber(env.OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT) ?? parseNumber(env.OTEL_ATTRIBUTE_COUNT_LIMIT),
     attributeValueLengthLimit:
-      parseNumber(env.OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT) ?? parseNumber(env.OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT),
+      parseNumber(env.OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT) ??
+      parseNumber(env.OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT),
   },
 });
 

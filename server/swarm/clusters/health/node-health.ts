@@ -49,8 +49,7 @@ export const healthCauses = {
 export type HealthCause = keyof typeof healthCauses;
 
 export type Diagnosis =
-  | { state: 'HEALTHY'; cause: null }
-  | { state: Exclude<HealthState, 'HEALTHY'>; cause: HealthCause };
+  { state: 'HEALTHY'; cause: null } | { state: Exclude<HealthState, 'HEALTHY'>; cause: HealthCause };
 
 /** `since` is in ISO 8601. It is null if the state has not changed since Skep first saw the node. */
 export type NodeHealth = Diagnosis & { since: string | null };

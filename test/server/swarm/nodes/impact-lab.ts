@@ -104,7 +104,7 @@ export const createImpactLab = async (system: System) => {
     const services = [];
     // In every fifth case, services compete for the free CPUs.
     const isCrowded = index % 5 === 4;
-    for (let count = (isCrowded ? 3 : 2) + random.below(2); services.length < count; ) {
+    for (let count = (isCrowded ? 3 : 2) + random.below(2); services.length < count;) {
       const kind: string = random.pick(
         isCrowded ? ['small', 'large'] : services.length === 0 ? firstKinds : kinds,
       );

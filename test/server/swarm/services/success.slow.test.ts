@@ -225,7 +225,7 @@ describe.concurrent(`success means that it runs, on ${enginesLabel}`, () => {
     expect(rolledBack.failure?.message).toContain('exit code 0, which Swarm counts as a failure');
   });
 
-  it.sequential('tasks that have been up for the monitor time need no further wait', async () => {
+  it('tasks that have been up for the monitor time need no further wait', { concurrent: false }, async () => {
     const updateConfig = { monitorSeconds: 6 };
     expect(await create('steady', { updateConfig })).toMatchObject({ state: 'SUCCEEDED' });
     const labels = [{ key: 'team', value: 'shop' }];

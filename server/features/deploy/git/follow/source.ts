@@ -9,12 +9,7 @@ import type { Commit } from '../repository/commit.ts';
 import type { FetchErrorKind } from '../repository/fetch-error.ts';
 
 export type SyncIssueKind =
-  | 'FAILED'
-  | 'RETRYING'
-  | 'NEEDS_APPROVAL'
-  | 'NEEDS_INPUT'
-  | 'NEEDS_OBJECT'
-  | 'CANNOT_RUN';
+  'FAILED' | 'RETRYING' | 'NEEDS_APPROVAL' | 'NEEDS_INPUT' | 'NEEDS_OBJECT' | 'CANNOT_RUN';
 
 /** Why the files of a commit do not run. Times in the status are in ISO 8601, because it is stored as JSON. */
 export type SyncIssue = {

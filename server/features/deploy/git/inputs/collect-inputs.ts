@@ -77,7 +77,7 @@ export const collectInputs = async (
     if (entry.kind === 'file') size += entry.bytes.length;
   };
 
-  for (let paths = options.paths; ; ) {
+  for (let paths = options.paths; ;) {
     if (entries.size + paths.length > maxPaths)
       return refuse(`the stack references more than ${maxPaths} files`);
     for (let start = 0; start < paths.length; start += filesPerBatch) {

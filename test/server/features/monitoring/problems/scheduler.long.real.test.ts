@@ -114,7 +114,7 @@ describe.runIf(findRealEngineBlocker() === null)('placement, on real engines', (
       'query($cluster: ID!, $after: String) { services(cluster: $cluster, first: 100, after: $after) { pageInfo { hasNextPage endCursor } edges { node { name tasks { id state error cause { excludedNodes { refusals { rule } } } } } } } }';
     const explained = async (): Promise<any[]> => {
       const found: any[] = [];
-      for (let after: string | null = null, isMore = true; isMore; ) {
+      for (let after: string | null = null, isMore = true; isMore;) {
         const { services }: any = await system.graphql(query, { cluster, after });
         found.push(...services.edges.flatMap(({ node }: any) => node.tasks));
         after = services.pageInfo.endCursor;
