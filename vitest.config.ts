@@ -25,6 +25,14 @@ export const rootOptions = {
   maxWorkers: 5,
 } satisfies ViteUserConfig['test'];
 
+/**
+ * Vite must choose the same build of graphql for the sources as Node does for the libraries, because graphql rejects
+ * schemas from another copy. Node prefers the condition `module-sync`.
+ */
+export const resolveOptions = {
+  ssr: { resolve: { conditions: ['module-sync', 'node', 'development|production'] } },
+} satisfies ViteUserConfig;
+
 /** Options that each project needs. */
 export const projectOptions = {
   include: ['test/**/*.test.ts'],
@@ -48,6 +56,7 @@ export const projectOptions = {
 } satisfies ViteUserConfig['test'];
 
 export default defineConfig({
+  ...resolveOptions,
   test: {
     ...projectOptions,
     ...rootOptions,

@@ -2,7 +2,7 @@
 // One project alone: npx vitest run --config test/suites.config.ts --project real:newest
 import { defineConfig } from 'vitest/config';
 import { type EngineVersion, isEngineVersion, stableVersion } from '../lab/engines/packages.ts';
-import { projectOptions, rootOptions } from '../vitest.config.ts';
+import { projectOptions, resolveOptions, rootOptions } from '../vitest.config.ts';
 import { corePromises, furtherPromises } from './promises/list.ts';
 import { listUnitFiles } from './unit-files.ts';
 
@@ -206,6 +206,7 @@ export default defineConfig({
   test: {
     ...rootOptions,
     projects: suiteProjects.map(({ engines, env, testNamePattern: _, ...options }) => ({
+      ...resolveOptions,
       test: { ...projectOptions, ...options, env: { ...projectOptions.env, ...env, SKEP_ENGINES: engines } },
     })),
   },

@@ -1,6 +1,5 @@
 // Renders the reference of the GraphQL API, with one page for each subject.
 import {
-  astFromValue,
   type GraphQLArgument,
   type GraphQLEnumValue,
   type GraphQLField,
@@ -31,7 +30,7 @@ const describe = ({ description, deprecationReason }: Field | InputValue | Graph
     .join(' ');
 
 const describeInput = (input: InputValue): string => {
-  const value = astFromValue(input.defaultValue, input.type);
+  const value = input.default?.literal;
   return `${describe(input)}${value ? ` Default: \`${print(value)}\`.` : ''}`.trim();
 };
 

@@ -188,6 +188,7 @@ export const createHttpEndpoint = ({
     // The body has already been read, with a size limit.
     maxRequestBodySize: false,
     logging: false,
+    requestId: false,
   });
 
   const authenticateRequest = async (request: IncomingMessage): Promise<Caller> => {

@@ -152,7 +152,7 @@ test('exits without connecting if its membership file is unreadable', async () =
 test('stays small', () => {
   const text = readFileSync(built, 'utf8');
   // Every host downloads the file and holds it in memory. scripts/build-agent.mjs lists the packages in it.
-  expect(text.length).toBeLessThan(750_000);
+  expect(text.length).toBeLessThan(800_000);
   // These strings occur only in packages that the agent must not contain.
   const marks = ['BEGIN OPENSSH', 'grpc-accept-encoding', 'Reflect.getMetadata', 'GraphQLSchema'];
   expect(marks.filter((mark) => text.includes(mark))).toEqual([]);

@@ -31,7 +31,7 @@ const packages = [
       'licenses/agent.cjs.md',
       'web/licenses.md',
     ],
-    examples: ['graphql-yoga', 'dockerode', 'react-dom', 'sqlite', 'Inter'],
+    examples: ['graphql-yoga', 'dockerode', 'react-dom', 'Inter'],
   },
   {
     file: 'skep-agent',

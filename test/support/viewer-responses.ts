@@ -6,8 +6,8 @@ import {
   type GraphQLObjectType,
   getNamedType,
   isLeafType,
-  isNonNullType,
   isObjectType,
+  isRequiredArgument,
 } from 'graphql';
 import { postGraphQL } from '../../lab/client.ts';
 import { readEventRows } from './event-rows.ts';
@@ -20,9 +20,7 @@ type ReadContext = { url: string; key: string; cluster: string; dir: string };
 const schema = buildSchema(readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8'));
 
 const getRequiredArguments = ({ args }: Field): string[] =>
-  args
-    .filter(({ type, defaultValue }) => isNonNullType(type) && defaultValue === undefined)
-    .map(({ name }) => name);
+  args.filter(isRequiredArgument).map(({ name }) => name);
 
 /** Lookups by id are left out: the lists return the same objects. */
 const getReadableFields = (type: unknown): Field[] =>

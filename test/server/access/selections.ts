@@ -6,8 +6,8 @@ import {
   type GraphQLOutputType,
   getNamedType,
   isLeafType,
-  isNonNullType,
   isObjectType,
+  isRequiredArgument,
 } from 'graphql';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
@@ -22,8 +22,7 @@ export const listRootFields = (root: RootType): Field[] => {
   return isObjectType(type) ? Object.values(type.getFields()) : [];
 };
 
-export const needsArgs = ({ args }: Field): boolean =>
-  args.some(({ type, defaultValue }) => isNonNullType(type) && defaultValue === undefined);
+export const needsArgs = ({ args }: Field): boolean => args.some(isRequiredArgument);
 
 /** @returns null if nothing can be selected. */
 const selectToDepth = (type: GraphQLOutputType, depth: number, filter: FieldFilter): string | null => {
