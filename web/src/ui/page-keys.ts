@@ -22,6 +22,7 @@ export const isPageShortcut = ({
   (key.length > 1 || areLetterShortcutsEnabled()) &&
   !(
     target instanceof Element &&
-    target.matches('input:not([type=checkbox]), textarea, select, [contenteditable]')
+    // In Chromium, GraphiQL's editor receives its keys in a `div` with the role of a text box.
+    target.matches('input:not([type=checkbox]), textarea, select, [contenteditable], [role=textbox]')
   ) &&
   document.querySelector('dialog[open], [role=dialog]') === null;
