@@ -22,10 +22,14 @@ export default defineConfig({
     outDir: '../dist/web',
     emptyOutDir: true,
     target: 'es2022',
-    license: { fileName: 'licenses.md' },
     assetsInlineLimit: 0,
-    chunkSizeWarningLimit: 1_000,
+    // The largest chunk is Monaco, which only the GraphiQL page loads.
+    chunkSizeWarningLimit: 2_500,
+    // GraphiQL's files have "use no memo" directives, which only the React Compiler reads.
+    rolldownOptions: { checks: { moduleLevelDirective: false } },
   },
+  // The dependency optimizer of `npm run dev` cannot load the `?worker` imports of these modules.
+  optimizeDeps: { exclude: ['graphiql/setup-workers/vite', '@graphiql/react/setup-workers/vite'] },
   server: {
     proxy: {
       '/graphql': { target, ws: true },

@@ -203,7 +203,8 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
     await runGraphiqlExample(page, 'WhoChangedNodes');
     await result.getByText('new disk').waitFor();
     await page.getByRole('button', { name: 'Show Documentation Explorer' }).click();
-    await page.getByRole('link', { name: 'Subscription', exact: true }).waitFor();
+    await page.getByRole('button', { name: /Subscription ?: ?Subscription$/ }).waitFor();
+    await page.getByRole('button', { name: 'Show API overview' }).click();
     await page.getByText('Skep manages the nodes').waitFor();
     await page.getByRole('link', { name: 'Back to the console' }).click();
     await page.getByRole('navigation', { name: 'Pages' }).waitFor();

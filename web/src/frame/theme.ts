@@ -7,10 +7,13 @@ type Theme = 'light' | 'dark';
 const listeners = new Set<() => void>();
 const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 
-const getTheme = (): Theme => {
+/** @returns null if the console follows the system setting. */
+export const getChosenTheme = (): Theme | null => {
   const { theme } = document.documentElement.dataset;
-  return theme === 'light' || theme === 'dark' ? theme : prefersDark.matches ? 'dark' : 'light';
+  return theme === 'light' || theme === 'dark' ? theme : null;
 };
+
+const getTheme = (): Theme => getChosenTheme() ?? (prefersDark.matches ? 'dark' : 'light');
 
 const subscribe = (listener: () => void): (() => void) => {
   listeners.add(listener);

@@ -1,6 +1,8 @@
 // Ties the console's browser storage to one user, because a stack file draft can contain passwords.
 
 const ownerKey = 'skep-user';
+/** GraphiQL stores the font size and density that a user chooses under this key, and has no option to rename it. */
+const graphiqlSettingsKey = 'graphiql:settings';
 
 /** Removes all drafts and settings. Keys of other programs on the same origin stay. */
 export const clearBrowserStorage = (): void => {
@@ -24,4 +26,5 @@ export const hasBrowserStorageOwner = (): boolean => localStorage.getItem(ownerK
 
 const removeSkepKeys = (storage: Storage): void => {
   for (const key of Object.keys(storage)) if (key.startsWith('skep')) storage.removeItem(key);
+  storage.removeItem(graphiqlSettingsKey);
 };
