@@ -5,7 +5,7 @@ import { createPackageListFile, listBundledPackages } from './bundled-packages.m
 
 /** @typedef {import('esbuild').Metafile} Metafile */
 
-const licenseFilePattern = /^(?:licen[cs]e|copying|notice|third[-_]party)/i;
+const licenseFilePattern = /^(?:licen[cs]e|copying|notice|third[-_]?party)/i;
 
 /**
  * @param {string} folder
@@ -21,6 +21,9 @@ const formatNotice = (folder) => {
   return [heading, ...texts].join('\n\n');
 };
 
+/** @type {(folders: readonly string[]) => string} */
+export const formatNotices = (folders) => `${[...new Set(folders.map(formatNotice))].sort().join('\n\n')}\n`;
+
 /**
  * Returns a bundle's files in dist/licenses: the notices, which `npm run pack` adds to each package with this bundle,
  * and the list of packages.
@@ -29,13 +32,10 @@ const formatNotice = (folder) => {
  * @param {readonly string[]} folders the folders of the bundled packages
  * @returns {import('./bundle-options.mjs').OutputFile[]}
  */
-export const createLicenseFilesForPackages = (bundlePath, folders) => {
-  const notices = [...new Set(folders.map(formatNotice))].sort();
-  return [
-    { path: `dist/licenses/${basename(bundlePath)}.md`, contents: `${notices.join('\n\n')}\n` },
-    createPackageListFile(bundlePath, folders),
-  ];
-};
+export const createLicenseFilesForPackages = (bundlePath, folders) => [
+  { path: `dist/licenses/${basename(bundlePath)}.md`, contents: formatNotices(folders) },
+  createPackageListFile(bundlePath, folders),
+];
 
 /** @type {(bundlePath: string, metafiles: readonly Metafile[]) => import('./bundle-options.mjs').OutputFile[]} */
 export const createLicenseFiles = (bundlePath, metafiles) =>

@@ -21,13 +21,11 @@ const toComponent = ({ name, version, license }, type = 'library') => {
 const listComponents = (...bundlePaths) =>
   bundlePaths.flatMap(readPackageList).map((npmPackage) => toComponent(npmPackage));
 
-/** @type {Component} */
-const consoleFont = {
-  type: 'file',
-  name: 'Inter',
-  'bom-ref': 'inter',
-  licenses: [{ expression: 'OFL-1.1' }],
-};
+/** @type {Component[]} */
+const consoleFonts = [
+  { type: 'file', name: 'Inter', 'bom-ref': 'inter', licenses: [{ expression: 'OFL-1.1' }] },
+  { type: 'file', name: 'Codicons', 'bom-ref': 'codicons', licenses: [{ expression: 'CC-BY-4.0' }] },
+];
 
 /**
  * Returns a UUID of version 8 (RFC 9562) that depends only on the text.
@@ -77,7 +75,7 @@ export const createSbomFiles = () => {
   const { version, license } = readPackage('.');
   const serverBundles = ['server.cjs', 'verify-audit.mjs', 'agent.cjs', 'web'];
   const packages = [
-    { name: 'skep-server', components: [...listComponents(...serverBundles), consoleFont] },
+    { name: 'skep-server', components: [...listComponents(...serverBundles), ...consoleFonts] },
     { name: 'skep-agent', components: listComponents('agent.cjs') },
     { name: 'skep', components: listComponents('skep.cjs') },
     {
