@@ -38,8 +38,8 @@ flock -n 9 || { echo "waiting for the download of Docker Engine $name"; flock 9;
 [ ! -x "$roots/$name/usr/sbin/dockerd" ] || exit 0
 
 echo "downloading Docker Engine $name from Debian $suite into $roots (about 100 MB, once)"
-# Node.js needs libstdc++6, when a test installs an agent on a host.
-fetch_packages docker.io iptables iproute2 procps tini busybox-static libstdc++6 \
+# Node.js needs libstdc++6 and libatomic1, when a test installs an agent on a host.
+fetch_packages docker.io iptables iproute2 procps tini busybox-static libstdc++6 libatomic1 \
   base-files base-passwd bash coreutils dash diffutils findutils grep gzip hostname libc-bin mawk mount sed tar util-linux
 configure_root
 
