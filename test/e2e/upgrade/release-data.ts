@@ -84,7 +84,8 @@ const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>):
       // The duration of an ongoing outage grows.
       if (inner?.isEndExact !== undefined && inner.endedAt === null)
         return { ...inner, durationSeconds: '…', summary: '…' };
-      if (typeof inner === 'string' && /^no manager of \w+ /.test(inner)) return 'no manager …';
+      // These two repeat the first part of a message.
+      if (['title', 'readError'].includes(name) && /^no manager of /.test(inner)) return '…';
       // The server's port is not stored data.
       if (name === 'webhookUrl') return new URL(inner).pathname;
       // Values of driver options are masked now; masking.slow.test.ts checks that.
@@ -97,13 +98,8 @@ const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>):
 const toExpectedResponse = (query: string, recorded: any): unknown => {
   if (query.startsWith('query ServerVersion')) return { serverVersion: version };
   // No agent is connected, which may be the server's own fault, so it offers no recovery yet.
-  if (query.startsWith('query Clusters'))
-    return {
-      clusters: recorded.clusters.map((cluster: any) => ({
-        ...cluster,
-        ...(cluster.recoveryPlan && { recoveryPlan: null }),
-      })),
-    };
+  if (/\brecoveryPlan\b/.test(query))
+    return JSON.parse(JSON.stringify(recorded, (name, inner) => (name === 'recoveryPlan' ? null : inner)));
   if (!query.startsWith('query GitSources')) return recorded;
   // This server can read neither the cluster nor the repository, so it must not claim that a stack is synced.
   const gitSources = recorded.gitSources.map((source: { state: string }) =>
