@@ -62,7 +62,7 @@ export type Counter = MetricSource & {
 };
 
 /**
- * Counts outside prom-client: an increment is a single map lookup, which matters for requests that take
+ * Counts outside the Prometheus client: an increment is a single map lookup, which matters for requests that take
  * microseconds.
  */
 export const counter = (family: MetricFamily): Counter => {

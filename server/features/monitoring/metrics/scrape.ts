@@ -1,4 +1,4 @@
-// Renders a scrape with prom-client. It collects one family per event loop iteration, so that a scrape does
+// Renders a scrape with the Prometheus client. It collects one family per event loop iteration, so that a scrape does
 // not block other requests.
 import { setImmediate } from 'node:timers/promises';
 import {
@@ -32,7 +32,7 @@ const listMetrics = (register: Registry): readonly Metric[] =>
 
 /**
  * Collects process metrics from the first scrape on, so that a server that is never scraped pays nothing.
- * Each format has its own set, because prom-client permanently renames counters for OpenMetrics.
+ * Each format has its own set, because the Prometheus client permanently renames counters for OpenMetrics.
  */
 const createProcessMetrics = (): ((format: ScrapeFormat) => readonly Metric[]) => {
   const cache = new Map<ScrapeFormat, readonly Metric[]>();

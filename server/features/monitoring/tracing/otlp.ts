@@ -3,6 +3,7 @@
 import {
   type Attributes,
   createTraceState,
+  type HrTime,
   isSpanContextValid,
   ROOT_CONTEXT,
   type Span,
@@ -37,6 +38,12 @@ export type OpenSpan = {
 const shutdownTimeoutMs = 2_000;
 /** Export failures are logged at most once per interval. */
 const errorLogIntervalMs = 60_000;
+
+/** A `Date` would drop fractions of a millisecond, and many calls of an engine take less than one. */
+const toHrTime = (epochMs: number): HrTime => [
+  Math.floor(epochMs / 1_000),
+  Math.floor((epochMs % 1_000) * 1e6),
+];
 
 /** Parses https://www.w3.org/TR/trace-context/#traceparent-header. An invalid header starts a new trace. */
 const extractParentContext = ({ traceparent, tracestate }: TraceHeaders) => {
@@ -107,7 +114,7 @@ export const createExporter = ({ url, version, log }: { url: string; version: st
         wrapSpan(
           tracers[tracer].startSpan(
             name,
-            { attributes, startTime: new Date(start), kind: SpanKind[kind] },
+            { attributes, startTime: toHrTime(start), kind: SpanKind[kind] },
             trace.setSpan(ROOT_CONTEXT, span),
           ),
         );
@@ -117,7 +124,7 @@ export const createExporter = ({ url, version, log }: { url: string; version: st
       set: (attributes) => void span.setAttributes(attributes),
       fail: (code) =>
         void span.setStatus({ code: SpanStatusCode.ERROR, message: code }).setAttribute('error.type', code),
-      end: (at) => span.end(new Date(at)),
+      end: (at) => span.end(toHrTime(at)),
       startChild: createChildStarter('server'),
       startAgentChild: createChildStarter('agent'),
     };
@@ -133,7 +140,7 @@ export const createExporter = ({ url, version, log }: { url: string; version: st
       wrapSpan(
         tracers.server.startSpan(
           name,
-          { attributes, startTime: new Date(start), kind: SpanKind[kind] },
+          { attributes, startTime: toHrTime(start), kind: SpanKind[kind] },
           extractParentContext(headers),
         ),
       ),

@@ -64,8 +64,9 @@ it('an address that the host no longer has: the old one, the new one, and how to
   await agent.start();
   await host.cut();
   const advice = await adviceWith(host.hostname, host.address, newAddress);
-  expect(advice).toContain(`skep decommission ${id}`);
-  expect(advice).toContain(`skep swarm join --host ${host.hostname} --role manager`);
+  expect(advice).toContain(
+    `skep swarm leave --temporary --host ${host.hostname} && skep swarm join --host ${host.hostname} --role manager && skep node rm ${id}`,
+  );
   await agent.stop();
   Object.assign(env[host.hostname] ?? {}, { SKEP_AGENT_ADDRESSES: host.address });
   await agent.start();

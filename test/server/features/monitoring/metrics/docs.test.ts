@@ -24,7 +24,7 @@ const { families, scrape } = createMetrics({
   problems: { list: none },
 });
 
-/** By name, what prom-client says of each family. */
+/** By name, what the Prometheus client says of each family. */
 const readMetricDefinitions = async (): Promise<Map<string, { type: string; help: string }>> => {
   const { text } = await scrape(null, 'text');
   return new Map(

@@ -1,5 +1,5 @@
 // Starts and stops the server in a folder, then prints which OpenTelemetry packages were loaded. The API
-// package is left out, because prom-client loads it and it does nothing by itself.
+// package is left out, because the Prometheus client loads it and it does nothing by itself.
 import { Module } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
