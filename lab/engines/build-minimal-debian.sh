@@ -23,8 +23,8 @@ chmod 755 "$keys"
 # The installer is a Perl script, which runs from its unpacked package.
 (cd "$work" && private_apt download mmdebstrap) || fail_with_log 'mmdebstrap could not be downloaded' 'Check the network.'
 dpkg-deb --extract "$work"/mmdebstrap_*.deb "$work/installer"
-# Its mounts end with the namespace.
-unshare --mount "$work/installer/usr/bin/mmdebstrap" --mode=root --variant=minbase --include=systemd \
+# Its mounts end with the namespace. Node needs libatomic1.
+unshare --mount "$work/installer/usr/bin/mmdebstrap" --mode=root --variant=minbase --include=systemd,libatomic1 \
   --dpkgopt=force-unsafe-io "$suite" "$root" "$work/apt/sources.list" >> "$log" 2>&1 ||
   fail_with_log "Debian $suite could not be installed" 'Check the network and the free disk space.'
 

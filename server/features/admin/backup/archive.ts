@@ -4,8 +4,9 @@ import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream, rmSync, statSync, writeFileSync } from 'node:fs';
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Readable, type Writable } from 'node:stream';
+import { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
 import { create, extract, list, type ReadEntry } from 'tar';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { hashFile } from '../../../audit/sealed-file.ts';
@@ -68,10 +69,15 @@ const parseManifest = (text: string): Manifest => {
   return manifest.data;
 };
 
-/** @throws BackupError of kind `bad` if the file is not gzip or tar, or is truncated. */
-const translateArchiveErrors = async (read: () => Promise<void>): Promise<void> => {
+/**
+ * Runs `read`, and then checks gzip's checksum, because tar stops at the last entry. Only that checksum covers the manifest.
+ * @throws BackupError of kind `bad` if the file is not gzip or tar, or is truncated.
+ */
+const readArchive = async (file: string, read: () => Promise<void>): Promise<void> => {
   try {
     await read();
+    const discard = new Writable({ write: (_chunk, _encoding, done) => done() });
+    await pipeline(createReadStream(file), createGunzip(), discard);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     if (/^(Z_|TAR_)/.test(code) || (error instanceof Error && /^zlib: /.test(error.message)))
@@ -127,7 +133,7 @@ export const unpackBackup = async (
     await decryptFile(source, file, await readIdentityFile(identityFile));
   }
   const rejectedPaths: string[] = [];
-  await translateArchiveErrors(() =>
+  await readArchive(file, () =>
     extract({
       file,
       cwd: folder,
@@ -169,7 +175,7 @@ export const verifyArchive = async (file: string, manifest: Manifest): Promise<v
     for await (const chunk of entry.body) hash.update(chunk);
     checksums.set(entry.path, hash.digest('hex'));
   };
-  await translateArchiveErrors(() => list({ file, strict: true, onEntry }));
+  await readArchive(file, () => list({ file, strict: true, onEntry }));
   const mismatch = manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
   if (mismatch) throw invalidBackup(`${mismatch.path} was not written correctly; the disk may be failing`);
 };
