@@ -19,6 +19,7 @@ import { fileURLToPath } from 'node:url';
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import type { LabHost } from '../../lab/engines/host.ts';
 import { getLabFolder } from '../../lab/engines/lab.ts';
+import { minNodeMajor } from '../../scripts/node-versions.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const applets = ['sh', 'mkdir', 'chown', 'chmod', 'ls', 'cat', 'id', 'ln'];
@@ -61,7 +62,7 @@ const tar = (folder: string, file: string): void => {
 const importBaseImage = async (host: LabHost, file: string): Promise<void> => {
   const { status, text } = await callEngine(host.socketPath, {
     method: 'POST',
-    path: '/images/create?fromSrc=-&repo=node&tag=24-bookworm-slim',
+    path: `/images/create?fromSrc=-&repo=node&tag=${minNodeMajor}-bookworm-slim`,
     body: createReadStream(file),
     timeoutMs: 120_000,
   });

@@ -64,7 +64,9 @@ describe('each package', () => {
       expect({ version, license, engines }).toEqual({
         version: manifest.version,
         license: 'Apache-2.0',
-        engines: manifest.engines,
+        engines: ['skep-agent', '@skep/client'].includes(name)
+          ? { node: '^20.19 || >=22.3' }
+          : manifest.engines,
       });
       expect(readFileSync(join(own, 'LICENSE'), 'utf8')).toContain('Apache License');
       expect(readFileSync(join(own, 'README.md'), 'utf8')).toContain(`# ${name}\n`);
