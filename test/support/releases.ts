@@ -1,15 +1,7 @@
 // The fixtures of earlier releases (see test/fixtures/make-release.ts), and a simulated release that is newer
 // than this checkout.
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  copyFileSync,
-  cpSync,
-  mkdirSync,
-  readFileSync,
-  realpathSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
@@ -33,13 +25,13 @@ export const readReleaseInfo = (name: string): ReleaseInfo =>
 export const hasReleaseCommit = (release: string): boolean =>
   spawnSync('git', ['cat-file', '-e', readReleaseInfo(release).revision], { cwd: checkout }).status === 0;
 
-/** Builds a release from the git history, in the empty folder `tree`. */
+/** Builds a release from the git history, with its own dependencies, in the empty folder `tree`. */
 export const buildRelease = (release: string, tree: string): void => {
   const run = (cwd: string, command: string, ...args: string[]) =>
     execFileSync(command, args, { cwd, stdio: 'pipe' });
   run(checkout, 'git', 'archive', '--output', join(tree, 'source.tar'), readReleaseInfo(release).revision);
   run(tree, 'tar', '-xf', 'source.tar');
-  symlinkSync(realpathSync(join(checkout, 'node_modules')), join(tree, 'node_modules'));
+  run(tree, 'npm', 'ci', '--ignore-scripts', '--no-audit', '--prefer-offline');
   for (const script of ['generate', 'build']) run(tree, 'npm', 'run', script);
 };
 

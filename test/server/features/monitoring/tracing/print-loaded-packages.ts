@@ -1,11 +1,20 @@
 // Starts and stops the server in a folder, then prints which OpenTelemetry packages were loaded. The API
 // package is left out, because the Prometheus client loads it and it does nothing by itself.
-import { Module } from 'node:module';
+import { registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createApp } from '../../../../../server/app.ts';
 import { readConfig } from '../../../../../server/config/config.ts';
 import { createLog } from '../../../../../server/platform/log.ts';
+
+const urls: string[] = [];
+registerHooks({
+  resolve: (specifier, context, nextResolve) => {
+    const resolved = nextResolve(specifier, context);
+    urls.push(resolved.url);
+    return resolved;
+  },
+});
+const { createApp } = await import('../../../../../server/app.ts');
 
 const folder = process.argv[2] ?? '';
 const config = readConfig({
@@ -22,6 +31,5 @@ const app = await createApp({
   log: createLog({ level: config.logLevel }),
 });
 await app.close();
-const { _cache: cache } = Module as unknown as { _cache: Record<string, unknown> };
-const packages = Object.keys(cache).flatMap((path) => /@opentelemetry\/([\w-]+)\//.exec(path)?.[1] ?? []);
+const packages = urls.flatMap((path) => /@opentelemetry\/([\w-]+)\//.exec(path)?.[1] ?? []);
 process.stdout.write(JSON.stringify([...new Set(packages)].filter((name) => name !== 'api')));
