@@ -52,7 +52,7 @@ describe('npm run schema:diff', () => {
   it('names a breaking change and fails, unless that is allowed', () => {
     edit((text) => text.replace(/^ {2}hostname: String!$/m, '  renamed: String!'));
     const { status, output } = diff('HEAD');
-    expect(output).toMatch(/BREAKING {3}Field 'hostname' was removed from object type/);
+    expect(output).toMatch(/BREAKING {3}Object field '\w+\.hostname' was removed/);
     expect(status).toBe(1);
     expect(diff('HEAD', '--allow-breaking')).toEqual({ status: 0, output });
   });
