@@ -20,7 +20,7 @@ export const startPeer = (context: MeasureContext, name: string, input: unknown)
     () =>
       new Promise<Peer>((resolve, reject) => {
         const program = fileURLToPath(new URL(`./peers/${name}.ts`, import.meta.url));
-        const child = spawn(process.execPath, ['--import', exitWithParentUrl, '--import', 'tsx', program], {
+        const child = spawn(process.execPath, ['--import', exitWithParentUrl, program], {
           stdio: ['pipe', 'pipe', 'inherit'],
         });
         child.once('error', reject);
