@@ -174,27 +174,6 @@ describeContract('the swarm spec', (lab) => {
         Error: '',
       });
     });
-    expect((await update('&rotateManagerUnlockKey=true')).status).toBe(200);
-    expect(JSON.parse(await keyOf()).UnlockKey).not.toBe(UnlockKey);
-  });
-
-  test('unlocks a manager that was offline during a key rotation only with the previous key', async () => {
-    const [first, second] = [lab.member(1), lab.member(2)];
-    const keyOf = async (): Promise<string> =>
-      JSON.parse((await first.api.call('GET', '/swarm/unlockkey')).text).UnlockKey;
-    const id = await getNodeId(second);
-    await until(async () => {
-      expect((await first.api.node(id)).ManagerStatus?.Reachability).toBe('reachable');
-    });
-    await second.host.stop();
-    await second.host.start();
-    const unlock = (key: string) => second.api.call('POST', '/swarm/unlock', { UnlockKey: key });
-    await until(async () => expect((await second.api.info()).Swarm.LocalNodeState).toBe('locked'));
-    const old = await keyOf();
-    expect((await update('&rotateManagerUnlockKey=true')).status).toBe(200);
-    expect((await unlock(await keyOf())).status).toBe(401);
-    expect((await unlock(old)).status).toBe(200);
-    await until(async () => expect((await second.api.info()).Swarm.NodeID).toBe(id));
   });
 
   test('is pending after an unlock without a leader, until others are unlocked too', async () => {
@@ -227,5 +206,26 @@ describeContract('the swarm spec', (lab) => {
       await until(async () =>
         expect(await stateOf(one)).toMatchObject({ LocalNodeState: 'active', NodeID: ids[n] }),
       );
+  });
+
+  // This comes last. Managers apply a new key in the background, and a restart meanwhile is unreliable (moby#38885).
+  test('unlocks a manager that was offline during a key rotation only with the previous key', async () => {
+    const [first, second] = [lab.member(1), lab.member(2)];
+    const keyOf = async (): Promise<string> =>
+      JSON.parse((await first.api.call('GET', '/swarm/unlockkey')).text).UnlockKey;
+    const id = await getNodeId(second);
+    await until(async () => {
+      expect((await first.api.node(id)).ManagerStatus?.Reachability).toBe('reachable');
+    });
+    await second.host.stop();
+    await second.host.start();
+    const unlock = (key: string) => second.api.call('POST', '/swarm/unlock', { UnlockKey: key });
+    await until(async () => expect((await second.api.info()).Swarm.LocalNodeState).toBe('locked'));
+    const old = await keyOf();
+    expect((await update('&rotateManagerUnlockKey=true')).status).toBe(200);
+    expect(await keyOf()).not.toBe(old);
+    expect((await unlock(await keyOf())).status).toBe(401);
+    expect((await unlock(old)).status).toBe(200);
+    await until(async () => expect((await second.api.info()).Swarm.NodeID).toBe(id));
   });
 });
