@@ -93,7 +93,6 @@ const { GITHUB_SERVER_URL: gitServer, GITHUB_REPOSITORY: gitRepository } = proce
 const commonFields = {
   version,
   license,
-  engines,
   keywords: ['docker', 'swarm', 'graphql', 'skep'],
   // npm's provenance requires the repository whose workflow built the package.
   repository: gitRepository && { type: 'git', url: `git+${gitServer}/${gitRepository}.git` },
@@ -154,7 +153,7 @@ const stageLibrary = ({ folder, from, notices }, target) => {
   const path = join(target, 'package.json');
   const manifest = JSON.parse(readFileSync(requireBuilt(path), 'utf8'));
   addSbom(manifest.name, target);
-  writeJson(path, { ...manifest, ...commonFields, engines: manifest.engines });
+  writeJson(path, { ...manifest, ...commonFields });
 };
 
 /** @type {(folder: string, destination: string) => void} */

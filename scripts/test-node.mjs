@@ -1,5 +1,5 @@
 // `npm run test:node -- 26.0.0 [vitest arguments]`: builds and tests a copy of this checkout with another version of Node,
-// on simulated engines. The copy is cached in .lab/checkouts. With `--prepare`, it is built but no tests run.
+// on simulated engines. The copy is cached in .lab/checkouts.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -59,7 +59,7 @@ const runTests = (copy) => {
   const run = (...command) => spawnSync(node, command, { cwd: copy, env, stdio: 'inherit' }).status ?? 1;
   console.log(`test: Node ${execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()}, in ${copy}`);
   const prepareStatus = run('scripts/prepare.mjs');
-  if (prepareStatus !== 0 || args[0] === '--prepare') return prepareStatus;
+  if (prepareStatus !== 0) return prepareStatus;
   return run('--import', 'tsx', 'test/run.ts', ...args);
 };
 
