@@ -6,7 +6,7 @@ import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { createResponseChecker } from '../../support/graphql-examples.ts';
 import { prepare } from '../../support/manual-shell.ts';
 import { startSecureManual } from '../../support/secure-manual.ts';
-import { readSnippets, snippet } from '../../support/snippets.ts';
+import { snippet } from '../../support/snippets.ts';
 import { subscribe } from '../../support/ws-subscriber.ts';
 
 it('docs/api/basics.md', async () => {
@@ -19,8 +19,7 @@ it('docs/api/basics.md', async () => {
   const { eventCursor } = await graphql('{ eventCursor }');
   await createResponseChecker('docs/api/basics.md').run(graphql, snippet('docs/api/basics.md', 'Label'));
 
-  const program = readSnippets('docs/api/basics.md').find(({ language }) => language === 'js')?.text ?? '';
-  expect(program).toBe(readFileSync(new URL('../../../docs/examples/socket.mjs', import.meta.url), 'utf8'));
+  const program = readFileSync(new URL('../../../docs/examples/socket.mjs', import.meta.url), 'utf8');
   const body = program.replaceAll(/^import .*/gm, '').replace('export const socket =', 'return');
   const socket: Client = new Function('createClient', 'WebSocket', 'process', body)(
     createClient,

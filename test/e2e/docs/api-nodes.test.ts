@@ -24,6 +24,8 @@ it('docs/api/nodes.md', async () => {
   const operator = system.as(operatorKey);
   const admin = system.as((await prepare(shell, 'cat fleet.key')).trim());
   const { run, check } = createResponseChecker('docs/api/nodes.md');
+  const expectSummary = async (graphql: typeof admin, request: string, summary: string): Promise<void> =>
+    expect(Object.values(await graphql(request))).toEqual([{ state: 'SUCCEEDED', summary }]);
   const since = system.now().toISOString();
 
   const list = snippet('docs/api/nodes.md', 'ListNodes');
@@ -34,8 +36,12 @@ it('docs/api/nodes.md', async () => {
   const events = subscribe(connect(operatorKey), follow, { after: firstPage.eventCursor });
 
   await run(operator, snippet('docs/api/nodes.md', 'Label'));
-  await run(operator, snippet('docs/api/nodes.md', 'Promote'));
-  await run(admin, snippet('docs/api/nodes.md', 'Join'));
+  await expectSummary(
+    operator,
+    snippet('docs/api/nodes.md', 'Promote'),
+    'promoted web-2 and web-3 to manager',
+  );
+  await expectSummary(admin, snippet('docs/api/nodes.md', 'Join'), 'joined web-4 to the swarm as a worker');
   system.machines.world?.createTaskVolumes();
   await prepare(
     shell,
@@ -47,12 +53,34 @@ it('docs/api/nodes.md', async () => {
   const overridden = await operator(drain.replace('reason:', 'override: [PROTECTED_SERVICE], reason:'));
   expect(overridden.drainNodes.state).toBe('SUCCEEDED');
   await prepare(shell, 'skep service rm shop_db');
-  await run(admin, snippet('docs/api/nodes.md', 'Rotate'));
+  await expectSummary(
+    admin,
+    snippet('docs/api/nodes.md', 'Rotate'),
+    'rotated the worker join token of production',
+  );
   await run(admin, snippet('docs/api/nodes.md', 'Reveal'));
   await run(operator, snippet('docs/api/nodes.md', 'WhoDidIt'), { since });
-  await run(operator, snippet('docs/api/nodes.md', 'WhoChanged'), { node: 'web-4', since });
-  await run(operator, snippet('docs/api/nodes.md', 'WhoRotated'), { since });
-  await run(admin, snippet('docs/api/nodes.md', 'Leave'));
+  expect(
+    await operator(
+      `query($node: NodeRef!, $since: DateTime) {
+        node(ref: $node) { lastAvailabilityChange { new actor { name } } }
+        nodeHistory(filter: { node: $node, since: $since }) { edges { node { summary } } }
+        outages(filter: { node: $node, since: $since }) { edges { node { cause } } }
+        auditLog(filter: { rotatedTokens: [WORKER, MANAGER], since: $since }) { edges { node { actor { name } reason } } }
+      }`,
+      { node: 'web-4', since },
+    ),
+  ).toEqual({
+    node: { lastAvailabilityChange: { new: 'DRAIN', actor: { name: 'my-app' } } },
+    nodeHistory: {
+      edges: ['drained web-4', 'pinned shop_db to web-4', 'joined web-4 to the swarm as a worker'].map(
+        (summary) => ({ node: { summary } }),
+      ),
+    },
+    outages: { edges: [] },
+    auditLog: { edges: [{ node: { actor: { name: 'fleet' }, reason: 'pasted into a chat' } }] },
+  });
+  await expectSummary(admin, snippet('docs/api/nodes.md', 'Leave'), 'made web-4 leave the swarm');
   await prepare(shell, 'skep node rm web-4');
   await events.next(({ kind }) => kind === 'REMOVED', 'web-4 is removed');
 

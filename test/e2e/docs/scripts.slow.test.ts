@@ -58,6 +58,13 @@ it('docs/api/scripts.md: skep api and labels.py', async () => {
   await checkConsoleExamples('docs/api/scripts.md', shell, {
     before: { "skep api 'mutation { setNodeAvailability": drainAsAlice },
   });
+  expect(
+    await system.graphql(
+      '{ node(ref: "web-2") { availability availabilityRequests { actor { name } reason } } }',
+    ),
+  ).toEqual({
+    node: { availability: 'DRAIN', availabilityRequests: [{ actor: { name: 'alice' }, reason: 'bad RAM' }] },
+  });
   await prepare(shell, 'skep node label web-3 hw.old=1 team=shop');
   shell.save('labels.json', /\{ "web-2".* \}/.exec(readExample('labels.py'))?.[0] ?? '');
   expect(await run('python3 labels.py labels.json')).toEqual({
