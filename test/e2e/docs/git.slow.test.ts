@@ -6,6 +6,7 @@ import { startGitServer } from '../../support/git/http-server.ts';
 import { type ManualShell, prepare, startManualSystem } from '../../support/manual-shell.ts';
 import { deployWithoutSkep, portainerTokens, startPortainer } from '../../support/portainer.ts';
 import { until } from '../../support/until.ts';
+import { waitForProblem } from '../../support/wait-for-problem.ts';
 
 const commitId = /\b[\da-f]{7}\b/;
 
@@ -60,21 +61,23 @@ it('docs/apps/git.md', async () => {
       varying: [commitId],
       before: {
         'skep stack ls': () => push('shop', toFile('nginx:1.28', data), 'Upgrade nginx', 'SYNCED'),
+        'skep key create': async () => {
+          await push('blog', `${blog}    volumes: [/srv/blog:/data]\n`, 'Keep uploads', 'WAITING');
+          await waitForProblem(system, 'SYNC_FAILED');
+          expect(await shell.paste('skep problems')).toEqual({
+            code: 7,
+            output: expect.stringMatching(
+              /no approval for: host path \/srv\/blog .*skep stack follow blog --repo infra -c apps\/blog\/compose.yml --approve/s,
+            ),
+          });
+          await prepare(shell, "skep stack pause shop --reason 'hotfix by hand'\nskep stack resume shop");
+          expect(await prepare(shell, 'skep repo sync infra shop')).toMatch(/^shop runs \w{7}$/m);
+        },
         'skep --key-file shop-ci.key repo plan': () =>
           repository.commit(
             { 'apps/shop/compose.yml': toFile('nginx:1.29', data) },
             { branch: 'upgrade', subject: 'Upgrade nginx again', author: 'ci' },
           ),
-        'skep problems': async () => {
-          await push('blog', `${blog}    volumes: [/srv/blog:/data]\n`, 'Keep uploads', 'WAITING');
-          await until(
-            async () =>
-              (await system.graphql('{ problems { kind } }')).problems.some(
-                ({ kind }: { kind: string }) => kind === 'SYNC_FAILED',
-              ),
-            'the problem is listed',
-          );
-        },
       },
     },
   );

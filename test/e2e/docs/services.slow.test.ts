@@ -31,6 +31,9 @@ describe('docs/apps/services.md, on SIMULATED engines', () => {
     await checkConsoleExamples('docs/apps/services.md', reader, {
       section: '## Create, update and roll back a service',
     });
+    expect(await prepare(reader, 'skep service ls')).toMatch(
+      / web +replicated +2\/2 +nginx:1.28-alpine +\*:8080->80\/tcp$/m,
+    );
     expect(await prepare(reader, 'skep service history web')).toMatch(
       /^4 .* Rollback +Succeeded .* back to two$/m,
     );
@@ -84,7 +87,10 @@ describe('docs/apps/services.md, on SIMULATED engines', () => {
   });
 
   it('makes a service known by name on a network', async () => {
-    await checkConsoleExamples('docs/apps/services.md', reader, { section: '## Networks' });
+    await prepare(
+      reader,
+      'skep network create --driver overlay backend\nskep service update --network-add backend web',
+    );
     const { networks } = await system.graphql(
       'query($cluster: ID!) { networks(cluster: $cluster) { edges { node { name services { discovery { name kind } } } } } }',
       { cluster },
@@ -100,8 +106,9 @@ describe('docs/apps/services.md, on SIMULATED engines', () => {
 
   it('sets the kind of a service', async () => {
     await prepare(reader, 'skep service create --name worker shop:1.4-alpine');
-    await checkConsoleExamples('docs/apps/services.md', reader, {
-      section: '## Cron jobs and one-time services',
-    });
+    await prepare(reader, 'skep service update --label-add skep.kind=periodic worker');
+    expect(await prepare(reader, 'skep service inspect --pretty worker')).toMatch(
+      /^Kind:\s+periodic \(it has the label skep.kind=periodic\)$/m,
+    );
   });
 });

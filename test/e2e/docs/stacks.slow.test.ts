@@ -78,5 +78,17 @@ it('prints the plan of a rollback, and what a deployment and a rollback did to e
 it('deploys, rolls back and fails as the page shows', async () => {
   const { shell: reader } = await startManualSwarm();
   await checkConsoleExamples('docs/apps/stacks.md', reader, { varying: [/web-\d/] });
+  const web = {
+    image: 'nginx:1.28-alpine',
+    command: ['sh', '-c', "echo 'no database configured'; exit 1"],
+    deploy: { replicas: 2 },
+  };
+  reader.save('broken.yml', JSON.stringify({ services: { web } }));
+  expect(await reader.paste('skep stack deploy -c broken.yml shop --rollback-on-failure')).toEqual({
+    code: 1,
+    output: expect.stringMatching(
+      /broken.yml:1: the update of shop_web failed and was rolled back.*no database configured.*rolled back to version 3.*PARTIAL, UPDATE_PAUSED/s,
+    ),
+  });
   expect(await prepare(reader, 'skep stack services shop')).toMatch(/shop_web .* nginx:1.27-alpine/);
 });

@@ -41,7 +41,12 @@ skep node update --availability active web-3`,
   await checkConsoleExamples('docs/apps/volumes.md', shell, {
     section: '## Move a service with its volumes',
   });
-  await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Remove the old copy' });
+  expect(await prepare(shell, 'skep volume ls --filter stale=true')).toMatch(
+    /^NAME .*\nshop_db_data +web-2 .* stale copy \(shop_db moved to web-3\)\n$/,
+  );
+  expect(await prepare(shell, 'skep volume rm shop_db_data')).toContain(
+    'the stale copy of shop_db_data on web-2 cannot be restored (LOCAL_DATA)',
+  );
 
   writeVolume(at(system.members, 1).host, 'blog_data', { posts: 2 ** 20 });
   await prepare(shell, sh`echo ${blogFile} | skep stack deploy -c - blog`);
@@ -65,7 +70,9 @@ skep node update --availability active web-3`,
   await createService('db --mount source=db-data,target=/data postgres:17-alpine');
   await prepare(shell, 'skep service scale db=0');
   writeData(2);
-  await checkConsoleExamples('docs/apps/volumes.md', shell, {
-    section: '## Move a bind mount or copy data yourself',
-  });
+  expect(await prepare(shell, 'skep service accept-move db --to web-3')).toMatch(
+    /db is not pinned to web-3 yet \(NOT_PINNED\)\n.*skep service pin db\n/,
+  );
+  await prepare(shell, 'skep service pin db');
+  expect(await prepare(shell, 'skep service scale db=1')).toContain('db scaled to 1');
 });

@@ -19,13 +19,24 @@ skep node update --availability active web-3`,
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Find your data' });
   expect(await prepare(shell, 'skep decommission web-2 --dry-run')).toContain('(DATA_STAYS)');
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Protect a cluster' });
+  expect(await shell.paste('skep node update --availability drain web-2')).toEqual({
+    code: 3,
+    output: expect.stringMatching(
+      /^Error: shop_db would stop\n.*skep maintenance roll web-2 --graceful\n.*--override protected-service.*PROTECTED_SERVICE/s,
+    ),
+  });
 
   await prepare(shell, 'skep service scale shop_db=0');
   await deleteVolume(at(system.members, 1).host, 'shop_db_data');
   system.machines.world?.createTaskVolumes();
-  await checkConsoleExamples('docs/apps/volumes.md', shell, {
-    section: '## Start again after a volume was deleted',
+  expect(await shell.paste('skep service scale shop_db=1')).toEqual({
+    code: 3,
+    output: expect.stringMatching(
+      /shop_db_data on web-2 was deleted.*skep service accept-move shop_db\n.*--override protected-data/s,
+    ),
   });
+  await prepare(shell, 'skep service accept-move shop_db');
+  expect(await prepare(shell, 'skep service scale shop_db=1')).toContain('shop_db scaled to 1');
 
   await prepare(
     shell,
@@ -42,4 +53,5 @@ skep node update --availability active web-3`,
   const file = JSON.stringify({ services: { web }, volumes: { thumbnails: {} } });
   await prepare(shell, sh`echo ${file} | skep stack deploy -c - blog`);
   await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Mark caches and shared storage' });
+  expect(await prepare(shell, 'skep stack mark blog --clear --all')).toContain('(UNPINNED_DATA)');
 });
