@@ -5,13 +5,13 @@
     - name: Run the install command of Skep
       ansible.builtin.command:
         cmd: sh
-        stdin: "{{ lookup('file', 'line.sh') }} && touch /var/lib/skep-agent/line-succeeded"
-        creates: /var/lib/skep-agent/line-succeeded
-      register: skep_line
+        stdin: "{{ lookup('file', 'install.sh') }} && touch /var/lib/skep-agent/install-succeeded"
+        creates: /var/lib/skep-agent/install-succeeded
+      register: skep_install
       no_log: true
       ignore_errors: true
 
     - name: Show why it failed
       ansible.builtin.fail:
-        msg: "{{ skep_line.stderr | default(skep_line.msg) }}"
-      when: skep_line is failed
+        msg: "{{ skep_install.stderr | default(skep_install.msg) }}"
+      when: skep_install is failed

@@ -2,9 +2,9 @@
 package_update: true
 packages: [docker.io, curl]
 write_files:
-  - path: /root/skep-line.sh
+  - path: /root/skep-install.sh
     permissions: "0600"
     content: |
-      ${install_line}
+      ${install_command}
 runcmd:
-  - sh /root/skep-line.sh || (sleep 60 && sh /root/skep-line.sh)
+  - sh /root/skep-install.sh || (sleep 60 && sh /root/skep-install.sh)

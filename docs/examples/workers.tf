@@ -1,4 +1,4 @@
-variable "install_line" {
+variable "install_command" {
   type      = string
   sensitive = true
 }
@@ -6,7 +6,7 @@ variable "install_line" {
 resource "aws_launch_template" "workers" {
   name_prefix = "swarm-worker-"
   user_data = base64encode(templatefile("${path.module}/cloud-init.yml", {
-    install_line = trimspace(var.install_line)
+    install_command = trimspace(var.install_command)
   }))
 
   # Containers on a bridge or overlay network then cannot read the user data.

@@ -59,6 +59,7 @@ afterAll(() => system?.stop());
 it.each([
   ['--kind Left --kind REMOVED,availability', ['web-3 AVAILABILITY', 'web-3 LEFT', 'web-3 REMOVED']],
   ['--value Drain --value b', ['web-3 LABEL', 'web-3 AVAILABILITY']],
+  ['--value drain,manager --since 7d', ['web-1 JOINED', 'web-3 AVAILABILITY']],
   ['--label zone', ['web-2 LABEL', 'web-3 LABEL']],
   ['--label zone=a,disk', ['web-2 LABEL']],
   ['--label zone=b,disk=a', ['web-3 LABEL']],
@@ -109,13 +110,17 @@ it('docs/nodes/audit.md', async () => {
   };
   const shell = createManualShell(system);
   await checkConsoleExamples('docs/nodes/audit.md', shell, { section: '## See who changed a node' });
+  expect((await skep('node history web-3')).out).toMatch(
+    /alice +made web-3 leave the swarm during its decommission +wrong rack\n.* alice +removed web-3 from the node list during its decommission +wrong rack\n.* ci +joined web-3 .* right rack\n$/,
+  );
   await checkConsoleExamples('docs/nodes/audit.md', shell, {
     section: '## See when a node was down',
-    before: {
-      'skep node history web-2 --outages': () => interrupt(1, 'outages'),
-      'skep node history web-2 --since': () => interrupt(0, 'observationGaps'),
-    },
+    before: { 'skep node history web-2 --outages': () => interrupt(1, 'outages') },
   });
+  await interrupt(0, 'observationGaps');
+  expect((await skep('node history web-2 --since 1d --kind label')).err).toMatch(
+    /this period has 1 gap:\n.* Skep could not see production for .*: no manager responded/,
+  );
   expect((await skep('node history web-2 --format json')).err).toContain('The list may be incomplete');
   expect((await skep('node history web-2 --until 1d')).err).toBe('No changes found.\n');
 });

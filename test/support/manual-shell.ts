@@ -102,3 +102,17 @@ export const startManualSwarm: typeof startManualSystem = async (options) => {
   );
   return { system, shell };
 };
+
+/** Returns a shell that also collects all output, for checking the lines that a page leaves out with `…`. */
+export const withTranscript = (shell: ManualShell): ManualShell & { readTranscript(): string } => {
+  let transcript = '';
+  return {
+    ...shell,
+    paste: async (command) => {
+      const result = await shell.paste(command);
+      transcript += result.output;
+      return result;
+    },
+    readTranscript: () => transcript,
+  };
+};

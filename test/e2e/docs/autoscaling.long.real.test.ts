@@ -67,7 +67,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('docs/nodes/autoscaling.md, on 
       env: { PYTHONPATH: `${tools}/usr/lib/python3/dist-packages`, LC_ALL: 'C.UTF-8' },
     });
   const runPlaybook = (): Promise<string> => runTool('ansible-playbook -i inventory add-workers.yml');
-  const fillCloudConfig = (): string => readExample('cloud-init.yml').replace(/\$\{install_line\}/, line);
+  const fillCloudConfig = (): string => readExample('cloud-init.yml').replace(/\$\{install_command\}/, line);
   const expectWorker = async ({ hostname }: LabHost): Promise<void> =>
     expect((await createEngineApi(manager).nodes())[hostname]).toMatchObject({
       Spec: { Role: 'worker', Availability: 'active', Labels: { pool: 'web' } },
@@ -107,7 +107,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('docs/nodes/autoscaling.md, on 
     await server.waitForHost(manager.hostname);
     skep(`skep swarm init --host ${manager.hostname} --name production`);
     skep(createLine);
-    line = readFileSync(join(folder, 'line.sh'), 'utf8').trim();
+    line = readFileSync(join(folder, 'install.sh'), 'utf8').trim();
   }, 600_000);
 
   afterAll(async () => {
@@ -132,10 +132,10 @@ describe.skipIf(getSystemdSkipReason() !== null)('docs/nodes/autoscaling.md, on 
       'inventory',
       '[workers]\nbooted ansible_connection=local ansible_python_interpreter=/usr/bin/python3\n',
     );
-    save('line.sh', line.replace(/sha256\/\/\S+/, `sha256//${'A'.repeat(43)}=`));
+    save('install.sh', line.replace(/sha256\/\/\S+/, `sha256//${'A'.repeat(43)}=`));
     const refused = await runPlaybook();
     expect(refused).toMatch(/pinned public key.*failed=1.*exit 2\n$/s);
-    save('line.sh', `${line}\n`);
+    save('install.sh', `${line}\n`);
     const joined = await runPlaybook();
     expect(joined).toMatch(/changed=1 .*failed=0 .*ignored=0/);
     await expectWorker(withSystemd);
@@ -170,8 +170,8 @@ describe.skipIf(getSystemdSkipReason() !== null)('docs/nodes/autoscaling.md, on 
   it('the commands of the cloud-init file wait for Docker and for the cluster, and can run again', async () => {
     const { write_files: files, runcmd } = parse(fillCloudConfig());
     // Lab hosts share /root.
-    writeFileSync(join(dirname(withContainer.socketPath), 'skep-line.sh'), files[0].content);
-    const command = runcmd.join(';').replaceAll(files[0].path, '/run/skep/skep-line.sh');
+    writeFileSync(join(dirname(withContainer.socketPath), 'skep-install.sh'), files[0].content);
+    const command = runcmd.join(';').replaceAll(files[0].path, '/run/skep/skep-install.sh');
     await withContainer.stop();
     expect(await startOnHost(`export SKEP_WAIT_SECONDS=0; ${line}`).ended).toMatch(
       /There is no Docker socket.*\nexit 1\n$/,
@@ -219,7 +219,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('docs/nodes/autoscaling.md, on 
     await runScriptOn(manager, 'docker stop skep-agent');
     const boot = startOnHost(line);
     await boot.waitFor('waiting for the join: ');
-    skep('skep enrolment revoke --from-file line.sh');
+    skep('skep enrolment revoke --from-file install.sh');
     expect(await boot.ended).toMatch(/revoked.*\nexit 1\n$/);
   });
 });

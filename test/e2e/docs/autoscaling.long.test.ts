@@ -17,6 +17,9 @@ it('creates and revokes an install command that joins', async () => {
   await checkConsoleExamples('docs/nodes/autoscaling.md', shell, {
     section: '## Create an install command that joins',
   });
+  expect(await prepare(shell, 'skep enrolment ls')).toMatch(
+    /Open +first admin .* 50 +production \(pool=web, ephemeral 10m\)/,
+  );
   await checkConsoleExamples('docs/nodes/autoscaling.md', shell, {
     section: '## Revoke the install command',
   });
@@ -37,19 +40,15 @@ it('removes ephemeral hosts', async () => {
   const vanishing = await fixture.boot(secret);
   const leaving = await fixture.boot(secret);
   expect((await prepare(shell, 'skep host ls')).match(/Connected \(ephemeral\)/g)).toHaveLength(2);
+  await fixture.cut(vanishing);
+  await fixture.waitUntilRemoved(vanishing);
+  expect(await prepare(shell, 'skep host ls --removed')).toMatch(
+    /web-2 +\w{12} +Vanished .*\nHint: To keep one from returning: skep host revoke ID/,
+  );
   const leave = `'${process.execPath}' '${agentFile}' leave --state '${leaving.agent.stateDir}'`;
   await checkConsoleExamples(
     'docs/nodes/autoscaling.md',
     withReplacements(shell, { 'sudo /usr/local/bin/skep-agent leave': leave }),
-    {
-      section: '## Ephemeral hosts and spot instances',
-      before: {
-        'skep host ls --removed': async () => {
-          await fixture.cut(vanishing);
-          await fixture.waitUntilRemoved(vanishing);
-        },
-      },
-      varying: [/host_[0-9a-f]{16}/, /\d+\.\d+\.\d+\.\d+/, /\b[0-9a-f]{12}\b/],
-    },
+    { section: '## Ephemeral hosts and spot instances' },
   );
 });

@@ -4,7 +4,7 @@ import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { changeNode } from '../../support/docker.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { createManualShell, type ManualShell } from '../../support/manual-shell.ts';
+import { createManualShell, type ManualShell, withTranscript } from '../../support/manual-shell.ts';
 import { snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
@@ -36,7 +36,8 @@ describe('docs/nodes/fleet.md, on SIMULATED engines', () => {
   });
 
   it('prints what the page shows', async () => {
-    await checkConsoleExamples('docs/nodes/fleet.md', reader, {
+    const shell = withTranscript(reader);
+    await checkConsoleExamples('docs/nodes/fleet.md', shell, {
       before: {
         'skep fleet show': async () => {
           await setDisk('hdd');
@@ -47,6 +48,10 @@ describe('docs/nodes/fleet.md, on SIMULATED engines', () => {
         },
       },
     });
+    expect(shell.readTranscript()).toMatch(/^Host +web-3 +present +none +2$/m);
+    expect(shell.readTranscript()).toMatch(
+      /\(SINGLE_MANAGER\).*^create swarm production$.*^create service shop$.*^Drift:\s+since /ms,
+    );
     await setDisk('ssd');
     await until(async () => (await reader.paste('skep fleet show')).code === 0, 'the drift has ended');
     const { clusters, nodes } = await system.graphql(

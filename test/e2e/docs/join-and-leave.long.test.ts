@@ -1,8 +1,8 @@
 // Decommissions and replaces nodes with data as docs/nodes/join-and-leave.md shows, on simulated engines.
-import { it } from 'vitest';
+import { expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
-import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
+import { prepare, startManualSwarm, withTranscript } from '../../support/manual-shell.ts';
 import { until } from '../../support/until.ts';
 import { writeVolume } from '../../support/volumes.ts';
 import { waitForProblem } from '../../support/wait-for-problem.ts';
@@ -22,9 +22,14 @@ skep node update --availability pause web-3
 skep service create --name shop_db --constraint node.role==worker --mount source=shop_db_data,target=/data postgres:17-alpine
 skep node update --availability active web-3`,
   );
+  expect(await shell.paste('skep decommission web-2 --move-data --dry-run')).toEqual({
+    code: 3,
+    output: expect.stringMatching(/cache has data on several nodes.*\(--leave-data cache\).*NOT_MOVABLE/s),
+  });
   await checkConsoleExamples('docs/nodes/join-and-leave.md', shell, {
     section: '## Decommission a node with data',
   });
+  await prepare(shell, "skep decommission web-2 --move-data --leave-data cache --reason 'sold'");
 });
 
 it('replaces a dead machine', async () => {
@@ -42,8 +47,13 @@ it('replaces a dead machine', async () => {
   );
   await system.enrol(await system.replaceMachine(at(system.members, 2)));
   await waitForProblem(system, 'HOST_REPLACED');
-  await checkConsoleExamples('docs/nodes/join-and-leave.md', shell, {
+  const reader = withTranscript(shell);
+  await checkConsoleExamples('docs/nodes/join-and-leave.md', reader, {
     section: '## Replace a dead machine',
     varying: [/\d+\.\d+\.\d+\.\d+/, /\b[0-9a-f]{12}\b/],
   });
+  const accept = 'skep service accept-move db && skep node update --availability active web-3';
+  expect(reader.readTranscript()).toContain('db would start without the volume dbdata from the old web-3');
+  expect(reader.readTranscript()).toContain(accept);
+  await prepare(shell, accept);
 });

@@ -23,6 +23,13 @@ it('docs/nodes/join-and-leave.md', async () => {
   });
 
   await checkConsoleExamples('docs/nodes/join-and-leave.md', shell, { section: '## Join a node' });
+  const join = 'skep swarm join --host web-2 --label-add disk=ssd';
+  expect(await prepare(shell, join)).toMatch(
+    /\(ALREADY_MEMBER\)\nThis node was already part of the swarm, and was updated.\n$/,
+  );
+  expect(await prepare(shell, join)).toMatch(
+    /\(ALREADY_MEMBER\)\nThis node is already part of the swarm.\nNothing changed.\n$/,
+  );
   await checkConsoleExamples('docs/nodes/join-and-leave.md', shell, {
     section: '## Leave the swarm and join again',
   });

@@ -80,8 +80,9 @@ it('docs/nodes/maintenance.md: a graceful drain and a rebalance', async () => {
 it('docs/nodes/load-balancers.md', async () => {
   const { system, shell } = await startManualSwarm();
   await prepare(shell, 'skep node promote web-2 web-3');
-  await checkConsoleExamples('docs/nodes/load-balancers.md', shell, {
-    varying: [...openStates, /web-[23]/],
-    before: { 'skep maintenance show': () => waitForFirstNode(system) },
-  });
+  await checkConsoleExamples('docs/nodes/load-balancers.md', shell, { varying: openStates });
+  await waitForFirstNode(system);
+  expect(await prepare(shell, 'skep maintenance show')).toMatch(
+    /web-[23] is drained and continues after a restart of its engine/,
+  );
 });
