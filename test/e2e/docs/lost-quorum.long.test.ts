@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
-import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
+import { prepare, startManualSwarm, withTranscript } from '../../support/manual-shell.ts';
 import { until } from '../../support/until.ts';
 import { listProblems, waitForProblem, waitForProblemToEnd } from '../../support/wait-for-problem.ts';
 
@@ -43,9 +43,27 @@ it('docs/troubleshooting/lost-quorum.md', async () => {
   await host.powerOff();
   await waitForProblem(system, 'CLUSTER_UNREACHABLE');
 
-  await checkConsoleExamples('docs/troubleshooting/lost-quorum.md', shell, {
+  const reader = withTranscript(shell);
+  await checkConsoleExamples('docs/troubleshooting/lost-quorum.md', reader, {
     section: '## Rebuild the cluster',
   });
+  for (const text of [
+    'shop_migrate is not created, because it is a one-time service: it is a job (NOT_RESTORED)',
+    'shop_db is pinned to web-2 (PIN_CHANGED)',
+    `[1/8] create secret shop_token
+[2/8] create network shop_default
+[3/8] stop all tasks on web-2, web-3 and leave the old swarm
+[4/8] join as worker: web-2, web-3
+[5/8] label web-3
+[6/8] create service shop_db
+[7/8] create service shop_backup
+[8/8] take over the name, versions, grants, approvals, channels and repositories of production`,
+    'skep stack deploy -c FILE shop',
+    'Keep web-1 off for good',
+    'skep host forget web-1',
+    'skep cluster forget production-lost',
+  ])
+    expect(reader.readTranscript()).toContain(text);
   expect(await prepare(shell, 'skep cluster ls')).toMatch(/production-lost/);
 
   const { nextStep } = await waitForProblem(

@@ -4,7 +4,7 @@ import { waitForClusterState } from '../../server/swarm/membership/recovery-step
 import { at } from '../../support/at.ts';
 import { parseConsoleBlock } from '../../support/console-block.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
-import { createManualShell, type ManualShell, prepare } from '../../support/manual-shell.ts';
+import { createManualShell, type ManualShell, prepare, withTranscript } from '../../support/manual-shell.ts';
 import { readSnippets } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -51,10 +51,19 @@ describe('recovery as documented, on SIMULATED engines', () => {
       async () => /(?:web-\d \(neither its agent.*){2}/.test((await reader.paste(advice)).output),
       'the advice names both',
     );
-    await checkConsoleExamples('docs/troubleshooting/lost-quorum.md', reader, {
+    const shell = withTranscript(reader);
+    await checkConsoleExamples('docs/troubleshooting/lost-quorum.md', shell, {
       section: '## Continue with one manager',
       varying: [/web-[23]/],
     });
+    for (const text of [
+      'continue with web-1 as the only manager. Its tasks restart:',
+      "skep cluster recover production --host web-1 --confirm production --reason 'managers are lost'",
+      '(LATEST_CHANGES_LOST)',
+      '(RECOVERY_RESTARTS_TASKS)',
+      '(FORMER_MANAGER)',
+    ])
+      expect(shell.readTranscript()).toContain(text);
     const observed = await waitForClusterState(system.graphql, cluster, 'AT_RISK');
     expect(observed).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
     const next = await reader.paste(advice);

@@ -1,9 +1,8 @@
-// Runs the sections of docs/server/monitoring.md about usage and disks on simulated engines.
+// Runs the commands of docs/server/monitoring.md about usage and disks on simulated engines.
 import { rmSync } from 'node:fs';
-import { it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { createHostRoot, gib } from '../../../lab/simulated/host-root.ts';
 import { at } from '../../support/at.ts';
-import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
 import { until } from '../../support/until.ts';
 
@@ -26,10 +25,11 @@ it('shows the usage of nodes, and frees disk space', async () => {
   }, 50);
   onTestFinished(() => clearInterval(activity));
   await until(async () => !/ -( |$)/m.test(await prepare(shell, 'skep node top')), 'all hosts report usage');
-  const nodeUsage = /(?<=^web-\d .*)[\d.]+(?:%| (?:[KMGT]i)?B)/;
-  await checkConsoleExamples('docs/server/monitoring.md', shell, {
-    section: '## See CPU, memory and disk usage',
-    varying: [nodeUsage],
-  });
-  await checkConsoleExamples('docs/server/monitoring.md', shell, { section: '## Free disk space' });
+  expect(await prepare(shell, 'skep node top --no-stream')).toMatch(
+    /^HOSTNAME +CPU % +MEMORY +MEMORY % +DISK +DISK % +RECEIVED\/S +SENT\/S\nweb-1 +[\d.]+% /,
+  );
+  expect(await prepare(shell, 'skep host df web-1')).toMatch(/^Images +2 +0 +1.501 GiB +1.501 GiB$/m);
+  expect(await prepare(shell, 'skep host prune web-1 --force')).toContain(
+    'web-1: removed 1 image, unused build cache (images and cache: about 2 GiB)',
+  );
 });

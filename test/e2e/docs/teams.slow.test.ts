@@ -22,10 +22,11 @@ it('a team does what the page lists, and sees no other stack', async () => {
   };
   await checkConsoleExamples('docs/server/teams.md', shell, {
     section: '## Limit a key or user to some stacks',
-    before: { 'skep --key-file': () => expectAsTeam('stack deploy -c good.yml shop', 'Deployed shop') },
     varying: [/(?<=Key shop-ci \()\w+/],
   });
 
+  await expectAsTeam('stack deploy -c good.yml shop', 'Deployed shop');
+  await expectAsTeam('stack ls', 'shop');
   await expectAsTeam('stack deploy -c crashing.yml shop --rollback-on-failure', '  no database', 1);
   await expectAsTeam('stack deploy -c stuck.yml shop --detach', '(NO_NODE_FITS)');
   await waitForProblem(system, 'TASKS_MISSING', ({ cause }) => cause.includes('disk=ssd'));
@@ -70,11 +71,21 @@ it('an approval covers exactly its path, until it is revoked', async () => {
   await checkConsoleExamples('docs/server/teams.md', shell, {
     section: '## Approve host paths and shared networks',
   });
+  shell.save('proxy.yml', toFile({ volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro'] }));
+  expect(
+    await prepare(
+      shell,
+      `skep key create proxy-ci --grant operator:stack=proxy --output proxy-ci.key --quiet
+skep stack approve proxy -c proxy.yml --root /var/run/docker.sock --for proxy-ci --yes`,
+    ),
+  ).toContain('amounts to root: it controls the engine; only for proxy-ci\nApproved 1 resource for proxy.');
   shell.save('next.yml', toFile({ volumes: ['/srv/shop/uploads:/data'] }));
   expect(await shell.paste('skep --key-file shop.key stack deploy -c next.yml shop')).toEqual({
     code: 5,
     output: expect.stringContaining('--root /srv/shop/uploads --for KEY_OR_USER'),
   });
-  await checkConsoleExamples('docs/server/teams.md', shell, { section: '## Revoke an approval' });
+  expect(await prepare(shell, 'skep stack revoke shop /srv/shop')).toBe(
+    'Revoked host path /srv/shop (writable).\n',
+  );
   expect(await prepare(shell, 'skep stack approvals')).not.toContain('/srv/shop');
 });

@@ -63,6 +63,7 @@ describe('access as documented, on no engines', () => {
       '/var/lib/skep': join(dir, 'data'),
     });
     const resetPassword = async (): Promise<void> => {
+      expect(await prepare(shell, 'skep account ls')).toMatch(/^alice +operator .* never +Invited +none$/m);
       expect(await prepare(shell, 'skep account invite alice')).toContain('The link sets its password.');
       expect(await prepare(shell, "skep account passwd alice <<< 'a long password'")).toBe('alice\n');
     };
