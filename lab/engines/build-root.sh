@@ -35,11 +35,14 @@ mkdir -p "$roots"
 # The lock is the kernel's and every child inherits it, so it ends with the last of them and is never stale.
 exec 9> "$roots/.$name.lock"
 flock -n 9 || { echo "waiting for the download of Docker Engine $name"; flock 9; }
-[ ! -x "$roots/$name/usr/sbin/dockerd" ] || exit 0
+[ ! -x "$roots/$name/usr/sbin/dockerd" ] || [ ! -x "$roots/$name/usr/bin/docker" ] || exit 0
 
 echo "downloading Docker Engine $name from Debian $suite into $roots (about 100 MB, once)"
+# After bookworm, the docker CLI is a package that docker.io only recommends.
+cli=docker-cli
+[ "$suite" != bookworm ] || cli=docker.io
 # Node.js needs libstdc++6 and libatomic1, when a test installs an agent on a host.
-fetch_packages docker.io iptables iproute2 procps tini busybox-static libstdc++6 libatomic1 \
+fetch_packages docker.io "$cli" iptables iproute2 procps tini busybox-static libstdc++6 libatomic1 \
   base-files base-passwd bash coreutils dash diffutils findutils grep gzip hostname libc-bin mawk mount sed tar util-linux
 configure_root
 
@@ -48,5 +51,7 @@ version=$(chroot "$root" /usr/sbin/dockerd --version | sed -n 's/.*version \([0-
 [ "$name" = newest ] || [ "$name" = "$version" ] ||
   fail "Debian $suite has Docker Engine $version, not $name. Update lab/engines/suites.json."
 [ -e "$roots/$version" ] || mv "$root" "$roots/$version"
+# A cached root may lack the CLI. Running labs may use that root, so it is completed instead of replaced.
+[ -x "$roots/$version/usr/bin/docker" ] || mv "$root/usr/bin/docker" "$roots/$version/usr/bin/docker"
 [ "$name" != newest ] || ln -sfn "$version" "$roots/newest"
 echo "Docker Engine $version is ready"

@@ -56,7 +56,8 @@ async function runBuildScript(
   if (code !== 0) throw new Error(`Docker Engine ${engine} could not be prepared: ${reason}`);
 }
 
-const hasEngine = (root: string): boolean => existsSync(join(root, 'usr/sbin/dockerd'));
+const hasEngine = (root: string): boolean =>
+  ['usr/sbin/dockerd', 'usr/bin/docker'].every((program) => existsSync(join(root, program)));
 
 async function prepareDebianRoot({ dir, version, onProgress }: PrepareEngineOptions): Promise<string> {
   const root = join(dir, 'roots', version);

@@ -10,7 +10,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { findRealEngineBlocker } from '../../lab/engines/can-run.ts';
 import { getLabFolder } from '../../lab/engines/lab.ts';
-import { getRootVersion, prepareEngine, stableVersion } from '../../lab/engines/packages.ts';
+import { engineVersions, getRootVersion, prepareEngine, stableVersion } from '../../lab/engines/packages.ts';
+import { runCommand } from '../../lab/engines/run-command.ts';
+
+it.skipIf(findRealEngineBlocker() !== null).each(engineVersions)('gives %s a docker CLI', async (version) => {
+  const root = await prepareEngine({ dir: getLabFolder(), version });
+  expect(await runCommand('chroot', [root, 'docker', '--version'])).toMatch(/^Docker version \d/);
+});
 
 describe.skipIf(findRealEngineBlocker() !== null)('the newest engine', () => {
   it('is also found by its number, and another number is refused', async () => {
