@@ -9,6 +9,7 @@ import { removeAbandonedLabs } from '../lab/engines/lab-claims.ts';
 import { getRootVersion, isEngineVersion, prepareEngine } from '../lab/engines/packages.ts';
 import { planAffectedRun } from './affected/plan-run.ts';
 import { createFailureReporter, failureMark } from './failure-reporter.ts';
+import { checkRelease, releaseUsage } from './release/command.ts';
 import { suiteDescriptions, suiteProjects } from './suites.config.ts';
 import { browserSkipReason } from './support/browser.ts';
 
@@ -95,6 +96,7 @@ const usage = [
   ...Object.entries(suiteDescriptions).map(([name, description]) => formatOption(name, description)),
   '',
   formatOption('postgres', 'uses PostgreSQL instead of SQLite'),
+  formatOption('release', 'checks a release with every suite (many hours); see --release --help'),
   '',
   'Files without a suite run on SKEP_ENGINES: simulated (the default), 20.10, 26.1 or newest.',
 ].join('\n');
@@ -133,17 +135,29 @@ const main = async (allArgs: readonly string[]): Promise<void> => {
   );
 };
 
-if (process.argv.includes('--help') || process.argv.includes('-h')) {
-  console.log(usage);
+/** @returns whether no test has failed. */
+const runTests = async (args: readonly string[]): Promise<boolean> => {
+  try {
+    await main(args);
+  } catch (error) {
+    log(getErrorMessage(error));
+    totals.failed += 1;
+  }
+  const { passed, failed, skipped } = totals;
+  console.log(`\nTotal time: ${Math.round(process.uptime())} s`);
+  console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
+  return failed === 0;
+};
+
+const commandLine = process.argv.slice(2);
+const isRelease = commandLine.includes('--release');
+if (commandLine.includes('--help') || commandLine.includes('-h')) {
+  console.log(isRelease ? releaseUsage : usage);
   process.exit(0);
 }
 try {
-  await main(process.argv.slice(2));
+  process.exitCode = (await (isRelease ? checkRelease(root, commandLine) : runTests(commandLine))) ? 0 : 1;
 } catch (error) {
   log(getErrorMessage(error));
-  totals.failed += 1;
+  process.exitCode = 1;
 }
-const { passed, failed, skipped } = totals;
-console.log(`\nTotal time: ${Math.round(process.uptime())} s`);
-console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
-process.exitCode = failed > 0 ? 1 : 0;

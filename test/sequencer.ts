@@ -1,4 +1,5 @@
 // The order in which Vitest starts test files.
+import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Vitest starts files by size, but a long-running file that starts late delays the end of the whole run. */
@@ -74,3 +75,12 @@ export class LongestFirstSequencer extends BaseSequencer {
     );
   }
 }
+
+/** Returns a sequencer that starts files in the order of a list of paths from `root`. */
+export const createListSequencer = (root: string, files: readonly string[]): typeof BaseSequencer =>
+  class extends BaseSequencer {
+    override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
+      const getRank = ({ moduleId }: TestSpecification): number => files.indexOf(relative(root, moduleId));
+      return specifications.toSorted((a, b) => getRank(a) - getRank(b));
+    }
+  };

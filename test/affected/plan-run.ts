@@ -1,7 +1,8 @@
 // Plans the suite `--affected`: its files, their order, and the report of what it left out.
 import { readdirSync } from 'node:fs';
-import { join, relative } from 'node:path';
-import { BaseSequencer, type CliOptions, type Reporter, type TestSpecification } from 'vitest/node';
+import { join } from 'node:path';
+import type { CliOptions, Reporter } from 'vitest/node';
+import { createListSequencer } from '../sequencer.ts';
 import { readChangedFiles } from './changed-files.ts';
 import { selectAffectedTests } from './select-tests.ts';
 
@@ -15,12 +16,6 @@ export const planAffectedRun = (root: string, log: (line: string) => void): Affe
   const files = selectAffectedTests(changedFiles, longFiles.sort());
   log(`${files.length} of ${longFiles.length} long test files concern the changes since ${base.slice(0, 8)}`);
 
-  class ClosestFirstSequencer extends BaseSequencer {
-    override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
-      const getRank = ({ moduleId }: TestSpecification): number => files.indexOf(relative(root, moduleId));
-      return specifications.toSorted((a, b) => getRank(a) - getRank(b));
-    }
-  }
   const reporter: Reporter = {
     onTestRunEnd: (modules) => {
       const notStarted = modules.filter((module) => module.children.size === 0 && module.ok());
@@ -30,5 +25,5 @@ export const planAffectedRun = (root: string, log: (line: string) => void): Affe
       for (const file of files.filter((path) => paths.has(path))) log(`left out: ${file}`);
     },
   };
-  return { files, sequence: { sequencer: ClosestFirstSequencer }, reporter };
+  return { files, sequence: { sequencer: createListSequencer(root, files) }, reporter };
 };

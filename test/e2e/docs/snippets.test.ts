@@ -108,6 +108,7 @@ describe('snippets', () => {
   const typedOutside = [
     'CONTRIBUTING.md ## Set up',
     'docs/development/reference-swarm.md ## Faults and false alarms',
+    'docs/development/releases.md ## Check a release',
     'docs/development/testing.md ## The long tests of a change',
     'docs/development/testing.md ## The life of machines',
     'docs/development/testing.md ## The life of a volume',
