@@ -1,9 +1,10 @@
 // Shows the warnings of a change before it is sent, and asks if data or a running service is at risk.
 import { listWarningsToConfirm } from '../shared/confirmation.ts';
+import { formatSortedNames } from '../shared/format-names.ts';
 import { CliError } from './cli-error.ts';
 import { confirm } from './confirm.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
-import { getCause } from './output/format-finding.ts';
+import { type Finding, getCause } from './output/format-finding.ts';
 import { type PrintedWarnings, printWarnings } from './output/warnings.ts';
 import type { Session } from './session.ts';
 
@@ -11,9 +12,24 @@ export const mayAskUser = ({ settings }: Session, { yes = false }: { yes?: boole
   !yes && settings.confirm && process.stdin.isTTY === true;
 
 /** @throws CliError DECLINED */
-export const requireConfirmation = async (session: Session): Promise<void> => {
-  if (!(await confirm('Continue?', 'Add --yes', session.signal)))
+export const requireConfirmation = async (session: Session, question = 'Continue?'): Promise<void> => {
+  if (!(await confirm(question, 'Add --yes', session.signal)))
     throw new CliError('refused', 'DECLINED', 'The change was not confirmed, so it was not made.');
+};
+
+/** An override spares the question about its own risk, but not about the services that stop. */
+export const getQuestion = (dryRun: OperationFieldsFragment): string | null => {
+  const { impact, warnings } = dryRun;
+  const subjects = warnings.flatMap(({ code, subjects = [] }: Finding & { code: string }) =>
+    code === 'SERVICE_STOPS' ? subjects : [],
+  );
+  const names = new Set([
+    ...(impact?.stoppedServices ?? []),
+    ...subjects.flatMap(({ kind, name }) => (kind === 'SERVICE' ? name : [])),
+  ]);
+  if (names.size === 0) return listWarningsToConfirm(dryRun).length > 0 ? 'Continue?' : null;
+  const isUncertain = impact?.services?.some(({ name, isCertain }) => names.has(name) && !isCertain);
+  return `This ${isUncertain ? 'may stop' : 'stops'} ${formatSortedNames(names)}. Continue?`;
 };
 
 /**
@@ -39,5 +55,6 @@ export const reviewChange = async (
   // NODES_EXCLUDED is a detail for --dry-run, which the change itself does not report.
   const warnings = dryRun.warnings.filter(({ code }) => code !== 'NODES_EXCLUDED');
   printWarnings(session, warnings, printed);
-  if (mayAsk && listWarningsToConfirm(dryRun).length > 0) await requireConfirmation(session);
+  const question = getQuestion(dryRun);
+  if (mayAsk && question !== null) await requireConfirmation(session, question);
 };

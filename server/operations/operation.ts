@@ -110,7 +110,8 @@ export type Impact = {
   servicesWithGap: string[] | null;
   unplaceable: string[] | null;
   standaloneContainers: number | null;
-  /** These two are missing if tasks were not analyzed, and in operations of earlier versions. */
+  /** These three are missing if tasks were not analyzed, and in operations of earlier versions. */
+  stoppedServices?: string[];
   services?: ServiceImpact[];
   unchecked?: string[];
 };

@@ -61,6 +61,8 @@ export type ServiceImpact = {
   pinHosts?: string[];
   /** Whether the change can leave it without any task, although that was not requested. Earlier versions omit it. */
   staysDown?: boolean;
+  /** Whether all of its running tasks stop and none is replaced, requested or not. Earlier versions omit it. */
+  isStopped?: boolean;
   /** Why replacements cannot run. */
   reason: string | null;
   summary: string;

@@ -74,6 +74,8 @@ export const getNames = (services: readonly Pick<ServiceImpact, 'name'>[]): stri
 export const hasGap = ({ mode, fate, minRunning, tasksStopping }: ServiceImpact): boolean =>
   !mode.startsWith('GLOBAL') && fate !== 'UNAFFECTED' && tasksStopping > 0 && minRunning === 0;
 export const isUnplaceable = ({ tasksUnplaced }: ServiceImpact): boolean => tasksUnplaced > 0;
+export const listStoppedServices = ({ services }: TaskAnalysis): string[] =>
+  getNames(services.filter(({ isStopped }) => isStopped));
 
 /** For a risk that exists already, or that the request settles. */
 export const withoutDataRisk = ({ dataRisk: _, ...warning }: Warning): Warning => warning;
@@ -231,6 +233,7 @@ export const toImpact = (
       tasksMoving: analysis.services.reduce((sum, { tasksMoving }) => sum + tasksMoving, 0),
       servicesWithGap: getNames(analysis.services.filter(hasGap)),
       unplaceable: getNames(analysis.services.filter(isUnplaceable)),
+      stoppedServices: listStoppedServices(analysis),
       services: analysis.services,
       unchecked: listUnchecked(analysis),
     }),

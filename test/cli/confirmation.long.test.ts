@@ -30,7 +30,7 @@ describe('warnings and questions of skep, on SIMULATED engines', () => {
     const read = (path: string) => callDocker<{ Spec: unknown }[]>(at(system.members, 0).host, 'GET', path);
     return [...(await read('/services')), ...(await read('/nodes'))].map(({ Spec }) => Spec);
   };
-  const prepareDeployment = (release: number): string => {
+  const prepareDeployment = (release: number, hasWeb = true): string => {
     const file = join(system.dir, 'stack.yml');
     const web = {
       image: 'bb:1',
@@ -39,7 +39,7 @@ describe('warnings and questions of skep, on SIMULATED engines', () => {
       deploy: { update_config: { monitor: '1s' } },
     };
     const db = { ...web, environment: [`RELEASE=${release}`], volumes: ['data:/data'] };
-    writeFileSync(file, JSON.stringify({ services: { web, db }, volumes: { data: {} } }));
+    writeFileSync(file, JSON.stringify({ services: hasWeb ? { web, db } : { db }, volumes: { data: {} } }));
     return `stack deploy --resolve-image never -c ${file} shop`;
   };
 
@@ -67,6 +67,39 @@ describe('warnings and questions of skep, on SIMULATED engines', () => {
     expect(output).toMatch(/shop_db.*\(LOCAL_DATA\).*Continue\?.*DECLINED/s);
     expect(code).toBe(3);
     expect(await readSpecs()).toEqual(before);
+  });
+
+  it.each<[string, string, () => string | Promise<string>]>([
+    ['stack rm', 'shop_db, shop_web', () => 'stack rm shop'],
+    ['stack rm --detach', 'shop_db, shop_web', () => 'stack rm shop --detach'],
+    ['service rm', 'shop_web', () => 'service rm shop_web'],
+    ['service scale', 'shop_web', () => 'service scale shop_web=0'],
+    ['service update', 'shop_web', () => 'service update --replicas 0 shop_web'],
+    ['a constraint', 'shop_web', () => 'service update --constraint-add node.labels.no==node shop_web'],
+    ['stack deploy --prune', 'shop_web', () => `${prepareDeployment(1, false)} --prune`],
+    ['a maintenance', 'shop_db', async () => `maintenance roll ${await findDatabaseNode()} --graceful`],
+    ['cluster dissolve', 'shop_db, shop_web', () => 'cluster dissolve test --confirm test'],
+    [
+      'an overridden drain',
+      'shop_db, shop_web',
+      () =>
+        `drain ${system.members.map(({ host }) => host.hostname).join(' ')} --override last-active-node --reason test`,
+    ],
+  ])('asks before %s stops %s', async (_, names, getLine) => {
+    const before = await readSpecs();
+    const { code, output } = await type(await getLine());
+    expect(output).toContain(`This stops ${names}. Continue? [y/N]`);
+    expect(code).toBe(3);
+    expect(await readSpecs()).toEqual(before);
+  });
+
+  it('stops a service without a question for a script or with --yes, and asks before an undo stops it', async () => {
+    await run('service scale shop_web=0');
+    await run('service scale shop_web=1');
+    const undo = `op undo ${await run('op ls -n 1 -q')}`;
+    expect((await type(undo)).output).toContain('This stops shop_web. Continue?');
+    expect(await type(`${undo} --yes`)).toMatchObject({ code: 0, wasAsked: false });
+    expect(await type('service scale shop_web=1')).toMatchObject({ code: 0, wasAsked: false });
   });
 
   it.each([

@@ -70,6 +70,13 @@ it('lists the stacks that a change of a repository deploys, and asks', async () 
   await fixture.waitForCommit('blog', next);
 });
 
+it('asks before a sync stops a service', async () => {
+  const repository = await fixture.addRepository('idle', { 'idle.yml': toFile('1') });
+  await repository.follow({ idle: { manual: true } });
+  await repository.commit({ 'idle.yml': toStackFile({ web: service('1', { deploy: { replicas: 0 } }) }) });
+  expect(await decline('repo sync idle idle')).toContain('This stops idle_web. Continue?');
+});
+
 it('predicts that settings which cannot read the branch are not saved', async () => {
   const repository = await fixture.addRepository('typo', { 'wiki.yml': toFile('1') });
   await repository.follow({ wiki: {} });

@@ -5,6 +5,7 @@ import { describeFailure } from '../../cli/output/format-failure.ts';
 import { formatJson } from '../../cli/output/format-json.ts';
 import { renderRowsWithTemplate } from '../../cli/output/template-rows.ts';
 import { listWarningsToPrint, printWarnings } from '../../cli/output/warnings.ts';
+import { getQuestion } from '../../cli/review-change.ts';
 import { reportResult } from '../../cli/run-action.ts';
 import type { Session } from '../../cli/session.ts';
 
@@ -164,4 +165,35 @@ it('keeps the template field .Targets of 0.3.0 for the column OBJECTS', () => {
     () => '',
   );
   expect(lines).toEqual(['w1']);
+});
+
+const toImpact = (stoppedServices: string[], isCertain = true) =>
+  ({
+    servicesWithGap: ['web'],
+    stoppedServices,
+    services: stoppedServices.map((name) => ({ name, isCertain })),
+  }) as OperationFieldsFragment['impact'];
+const stopWarning = { code: 'SERVICE_STOPS', message: '', target: null, subjects: [subject('db')] };
+
+it.each<[string, Partial<OperationFieldsFragment>, string | null]>([
+  ['a restart', { impact: toImpact([]) }, null],
+  ['a removal', { impact: toImpact(['web', 'db']) }, 'This stops db, web. Continue?'],
+  ['a possible stop', { impact: toImpact(['db'], false) }, 'This may stop db. Continue?'],
+  ['a stop that only a warning names', { warnings: [stopWarning] }, 'This stops db. Continue?'],
+  [
+    'an overridden stop',
+    {
+      impact: toImpact(['db']),
+      warnings: [stopWarning],
+      guards: [{ guard: 'PROTECTED_SERVICE', message: '' }],
+    },
+    'This stops db. Continue?',
+  ],
+  ['a risk to data', { warnings: [{ code: 'LOCAL_DATA', message: '', target: null }] }, 'Continue?'],
+])('chooses the question before %s', (_, dryRun, question) => {
+  expect(getQuestion({ ...failed, ...dryRun })).toBe(question);
+});
+
+it('leaves the stopped services out of the JSON for scripts', () => {
+  expect(formatJson({ ...failed, impact: toImpact(['db']) })).not.toContain('stoppedServices');
 });

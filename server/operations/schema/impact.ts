@@ -80,6 +80,12 @@ export const ImpactRef = builder.objectRef<Impact>('Impact').implement({
       description:
         'Names of services that pause: all their running tasks are on these nodes, and a new task starts only after the old one has stopped.',
     }),
+    stoppedServices: t.stringList({
+      nullable: true,
+      description:
+        'Names of running services that stop, or may: they are removed, scaled to 0, left without a node, or wait until their node is back. A restart or a move to another node does not count.',
+      resolve: ({ stoppedServices }) => stoppedServices,
+    }),
     unplaceable: t.exposeStringList('unplaceable', {
       nullable: true,
       description:

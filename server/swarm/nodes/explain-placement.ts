@@ -113,12 +113,19 @@ export const formatExclusionReasons = (placement: Placement, withNames = false):
 /**
  * Returns a text such as `none of the 12 nodes can run it: 9 lack disk=ssd, 3 are drained`, or null if a node
  * can run the task.
+ * @param separator `, because ` suits a text that follows a colon.
  */
-export const explainUnschedulable = (placement: Placement): Pick<Cause, 'summary' | 'text'> | null => {
+export const explainUnschedulable = (
+  placement: Placement,
+  separator: ': ' | ', because ' = ': ',
+): Pick<Cause, 'summary' | 'text'> | null => {
   const { nodes, excluded } = placement;
   const [first] = excluded;
   if (!first || excluded.length < nodes) return null;
-  const explain = (summary: string, reasons: string) => ({ summary, text: `${summary}: ${reasons}` });
+  const explain = (summary: string, reasons: string) => ({
+    summary,
+    text: `${summary}${separator}${reasons}`,
+  });
   if (placement.renamed || placement.pinned)
     return explain('no node can run it', formatExclusionReasons(placement));
   const details = first.refusals.map(({ detail }) => detail).join(' and ');

@@ -64,6 +64,7 @@ const mergeServiceImpacts = (a: ServiceImpact, b: ServiceImpact): ServiceImpact 
     hasTwoWriters: Boolean(a.hasTwoWriters || b.hasTwoWriters),
     ...(jointVolumes && { jointVolumes }),
     staysDown: Boolean(a.staysDown || b.staysDown),
+    isStopped: Boolean(a.isStopped || b.isStopped),
     reason: worse.reason ?? a.reason ?? b.reason,
     unchecked: [...new Set([...a.unchecked, ...b.unchecked])],
   };

@@ -46,7 +46,7 @@ const explainNoRoom = ({ model, nodesAfter, mayExplain }: Context, displacement:
   }));
   const placement = computePlacement(service.spec, service.spec.id, capacities);
   return (
-    explainUnschedulable(placement)?.text ??
+    explainUnschedulable(placement, ', because ')?.text ??
     (placement.room < count
       ? `the other nodes have room for ${placement.room} of its ${count} tasks`
       : 'the other nodes have no room for it together with the other tasks that move')
@@ -170,6 +170,7 @@ export const assessService = (
   const isLeftWithoutNode = isGlobal(spec)
     ? candidates.length === 0
     : isRejectedEverywhere || (noRoom > 0 && noRoom === leaving.length);
+  const losesAllTasks = service.running > 0 && minRunning === 0;
   const pinHosts = leftBehind.length > 0 && !otherData && model.state.findPinHosts?.(spec.id);
   const pinnedNodes = listPinnedNodes(spec, model.state.nodes);
   return {
@@ -192,7 +193,8 @@ export const assessService = (
     isTied: displacement.isTied,
     ...(pinnedNodes && { pinnedTo: pinnedNodes.map(({ hostname }) => hostname) }),
     ...(pinHosts && { pinHosts }),
-    staysDown: service.running > 0 && minRunning === 0 && !displacement.isStaying && isLeftWithoutNode,
+    staysDown: losesAllTasks && !displacement.isStaying && isLeftWithoutNode,
+    isStopped: losesAllTasks && (displacement.isStaying || isLeftWithoutNode),
     reason,
     unchecked,
     ...risks,

@@ -160,6 +160,7 @@ const decideFate = (
 export const assessRollout = (rollout: Rollout, placement = noPlacement): ServiceImpact => {
   const { after, replicas, settled, count, ...numbers } = rollout;
   const getsNoTask = replicas !== 0 && settled.length === 0 && placement.tasksUnplaced === count;
+  const losesAllTasks = numbers.runningBefore > 0 && numbers.minRunning === 0;
   return {
     serviceId: after.id,
     name: after.name,
@@ -168,7 +169,8 @@ export const assessRollout = (rollout: Rollout, placement = noPlacement): Servic
     ...placement,
     ...(placement.tasksUnplaced > 0 && { tasksDesired: count + settled.length }),
     ...decideFate(rollout, placement),
-    staysDown: getsNoTask && numbers.runningBefore > 0 && numbers.minRunning === 0,
+    staysDown: losesAllTasks && getsNoTask,
+    isStopped: losesAllTasks && (getsNoTask || replicas === 0),
     localData: [],
     isTied: false,
   };

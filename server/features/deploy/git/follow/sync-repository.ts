@@ -83,15 +83,14 @@ export const syncRepositoryAction = (deps: FollowDeps & PreviewDeps) =>
         targets: active.map(({ stack }) => ({ kind: 'STACK', id: stack, name: stack })),
       };
     },
-    validate: async (plan, { dryRun, actor }) => ({
-      warnings: [
-        ...plan.paused.map((stack) => {
-          const { message, hint } = createPausedFailure(stack);
-          return { code: 'SYNC_PAUSED' as const, message: `${message}; ${hint}`, target: stack };
-        }),
-        ...(dryRun ? await predictSyncRisks(deps, actor, plan) : []),
-      ],
-    }),
+    validate: async (plan, { dryRun, actor }) => {
+      const paused = plan.paused.map((stack) => {
+        const { message, hint } = createPausedFailure(stack);
+        return { code: 'SYNC_PAUSED' as const, message: `${message}; ${hint}`, target: stack };
+      });
+      const risks = dryRun ? await predictSyncRisks(deps, actor, plan) : {};
+      return { ...risks, warnings: [...paused, ...(risks.warnings ?? [])] };
+    },
     execute: async (run, plan) => {
       const { repositoryId, ids, pull, waitOnDataRisk } = plan;
       const operationId = run.operation.id;

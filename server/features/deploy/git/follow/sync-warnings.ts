@@ -5,8 +5,9 @@ import { requiresConfirmation } from '../../../../../shared/confirmation.ts';
 import { formatNames } from '../../../../../shared/format-names.ts';
 import { flattenLines } from '../../../../../shared/printable.ts';
 import type { Actor } from '../../../../audit/actor.ts';
-import type { Run } from '../../../../operations/action.ts';
+import type { Run, ValidationResult } from '../../../../operations/action.ts';
 import type { Warning } from '../../../../operations/operation.ts';
+import { noImpact } from '../../../../operations/task-effect.ts';
 import type { WarningCode } from '../../../../operations/warning-codes.ts';
 import { Failure } from '../../../../platform/failure.ts';
 import { stackSubject, withMessage } from '../../../../platform/finding.ts';
@@ -92,7 +93,7 @@ const listRisks = (
   ];
 };
 
-/** Returns the warnings that `skep` and the console show before they send the sync. */
+/** Returns the warnings and the stops that `skep` and the console show before they send the sync. */
 export const predictSyncRisks = async (
   deps: FollowDeps & PreviewDeps,
   caller: Actor,
@@ -101,21 +102,25 @@ export const predictSyncRisks = async (
     ids,
     waitOnDataRisk,
   }: { repositoryId: string; ids: readonly string[]; waitOnDataRisk: boolean },
-): Promise<Warning[]> => {
+): Promise<Pick<ValidationResult, 'impact' | 'warnings'>> => {
   const repository = deps.repositories.get(repositoryId);
   const sources = ids.flatMap((id) => deps.gitSources.get(id) ?? []);
-  if (!repository || sources.length === 0) return [];
+  if (!repository || sources.length === 0) return {};
   try {
     const { commit, stacks } = await planRepository(deps, caller, { repository, ref: null, sources });
     const isHeadKnown = commit.id === repository.head?.id;
-    return stacks.flatMap((plan) => {
+    const warnings = stacks.flatMap((plan) => {
       const source = sources.find(({ stack }) => stack === plan.stack);
       return source ? listRisks(plan, source, { waitOnDataRisk, isHeadKnown }) : [];
     });
+    const stoppedServices = stacks
+      .filter((plan) => !waitOnDataRisk || describeWait(plan) === null)
+      .flatMap((plan) => plan.stoppedServices);
+    return { warnings, ...(stoppedServices.length > 0 && { impact: { ...noImpact, stoppedServices } }) };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const message = `Skep could not check whether this puts data at risk: ${error.message}`;
-    return [{ code: 'PREVIEW_INCOMPLETE', message, target: null }];
+    return { warnings: [{ code: 'PREVIEW_INCOMPLETE', message, target: null }] };
   }
 };
 

@@ -8,7 +8,7 @@ import type { Stack } from '../../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../../stack-file/value.ts';
 import type { Actor } from '../../../../audit/actor.ts';
 import type { Warning } from '../../../../operations/operation.ts';
-import { warnAboutStops } from '../../../../operations/task-effect.ts';
+import { listStoppedServices, warnAboutStops } from '../../../../operations/task-effect.ts';
 import { Failure, toFailureInfo } from '../../../../platform/failure.ts';
 import { maskFindingDetails, serviceSubject } from '../../../../platform/finding.ts';
 import { repeatStep } from '../../../../platform/next-step.ts';
@@ -35,7 +35,7 @@ import { createPlanMask, type PlanMask } from './mask-plan.ts';
 import { listPlannedPorts, type PlannedPort } from './port-conflicts.ts';
 
 export type PreviewDeps = StacksDeps & LocalDataDeps & { parseStack: ParseStack };
-type PreviewPlan = DeploymentPlan & Pick<StackPreview, 'servicesWithoutNode'>;
+type PreviewPlan = DeploymentPlan & Pick<StackPreview, 'servicesWithoutNode' | 'stoppedServices'>;
 type Rights = ReturnType<typeof getCallerRights>;
 
 export type PreviewQuery = {
@@ -67,6 +67,8 @@ export type StackPreview = {
   clusterWarnings: Warning[];
   /** The services for which an automatic sync would wait until a node fits. */
   servicesWithoutNode: string[];
+  /** See `Impact.stoppedServices`. */
+  stoppedServices: string[];
   ports: PlannedPort[];
   /** Whether a problem is about host access or an external object. */
   needsApproval: boolean;
@@ -81,6 +83,7 @@ export const emptyPreview: StackPreview = {
   warnings: [],
   clusterWarnings: [],
   servicesWithoutNode: [],
+  stoppedServices: [],
   ports: [],
   needsApproval: false,
 };
@@ -145,7 +148,8 @@ export const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promis
     step.problems.unshift(message);
   const steps = plan.steps.flatMap((step) => explainStep(step, query.explainUnusable));
   // The prediction looks for host paths, so it must not run for one that is not approved.
-  if (steps.some(({ problems }) => problems.length > 0)) return { ...plan, steps, servicesWithoutNode: [] };
+  if (steps.some(({ problems }) => problems.length > 0))
+    return { ...plan, steps, servicesWithoutNode: [], stoppedServices: [] };
   const { analysis, warnings } = await predictStackEffect(
     deps,
     requireCluster(deps.clusters, clusterId),
@@ -159,6 +163,7 @@ export const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promis
     ...plan,
     steps,
     servicesWithoutNode,
+    stoppedServices: analysis ? listStoppedServices(analysis) : [],
     warnings: [...plan.warnings, ...warnings, ...(analysis ? warnAboutStops(analysis) : [])],
   };
 };
@@ -203,6 +208,7 @@ const toPreview = (plan: PreviewPlan, inputs: ReadyInputs, mask: PlanMask): Stac
     problems: steps.flatMap((step) => step.problems.map((problem) => withLocation(step.place, problem))),
     hint: null,
     servicesWithoutNode: plan.servicesWithoutNode,
+    stoppedServices: plan.stoppedServices,
     ports: listPlannedPorts(plan.stack),
     needsApproval: plan.steps.some(
       (step) =>
