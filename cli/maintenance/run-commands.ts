@@ -67,11 +67,13 @@ const runAllCommands = async (
   };
 
   const maintain = async (node: StartedNode): Promise<void> => {
-    if (!session.quiet) session.err(`Running the command for ${toSingleLine(node.hostname)}`);
+    // The server may grant a node before it learns of the failure or the interruption.
+    const mayStart = !stopped.aborted;
+    if (mayStart && !session.quiet) session.err(`Running the command for ${toSingleLine(node.hostname)}`);
     const stdio = { hasStdin: maxUnavailable === 1, hasStdout: session.format !== 'json' && !session.quiet };
-    const result = session.signal.aborted
-      ? { code: null, text: 'was not started' }
-      : await runCommand(command, node, { env, ...stdio });
+    const result = mayStart
+      ? await runCommand(command, node, { env, ...stdio })
+      : { code: null, text: 'was not started' };
     const mayReboot = result.code === sshErrorCode && proceed === 'REBOOT' && !session.signal.aborted;
     const isDone = result.code === 0 || mayReboot;
     if (mayReboot && !session.quiet)
@@ -104,7 +106,8 @@ const runAllCommands = async (
       ...(again && { nodes: [again.id], ...options }),
     };
     const report = await reportCommand(session, input, stopped).catch(onError);
-    if (report && report.state !== 'SUCCEEDED') fail(report);
+    const isAlreadyReported = stopped.aborted && report?.failure?.code === 'COMMAND_FAILED';
+    if (report && report.state !== 'SUCCEEDED' && !isAlreadyReported) fail(report);
     if (!report?.startedNode) break;
     const work: Promise<void> = maintain(report.startedNode)
       .catch(onError)

@@ -187,6 +187,29 @@ describe(`a maintenance with commands, on ${enginesLabel}`, () => {
     expect((await skep("maintenance exec 'exit 0'")).code).toBe(0);
   });
 
+  it('grants no node after a failure, even one whose drain had begun', async () => {
+    const [first, second] = lab.ids.slice(3);
+    await lab.create('web', [4]);
+    const input = { nodes: [first, second], proceed: 'NONE', withCommands: true, maxUnavailable: 2 };
+    const id = await lab.start('rollMaintenance', input);
+    const report = async (command: string, rest = {}) =>
+      (
+        await lab.system.graphql(
+          'mutation ($input: ProceedMaintenanceInput!) { proceedMaintenance(input: $input) { id startedNode { nodeId } } }',
+          { input: { operation: id, command, ...rest } },
+        )
+      ).proceedMaintenance;
+    expect((await report('START')).startedNode).toEqual({ nodeId: first });
+    const start = await lab.system.whileHolding('taskShutdown', async () => {
+      const { id: start } = await report('START', { waitSeconds: 0 });
+      await lab.waitForStep(start, 'await node', 'is being drained');
+      await report('FAILED', { nodes: [first] });
+      return start;
+    });
+    expect(await lab.finish(start)).toMatchObject({ state: 'FAILED', failure: { code: 'COMMAND_FAILED' } });
+    expect((await skep("maintenance exec 'exit 0'")).code).toBe(0);
+  });
+
   it('starts no command while the quorum needs the manager', async () => {
     const follower = at(lab.system.members, 1);
     const id = await lab.start('rollMaintenance', {

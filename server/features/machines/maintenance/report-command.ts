@@ -145,14 +145,18 @@ const tryStart = async (
     waiting.find(({ work }) => work.command?.startedBy?.operationId === run.operation.id) ??
     waiting.find(({ nodeId, work }) => (namedId ? nodeId === namedId : work.command?.state === 'PENDING'));
   if (!node && namedId) throw new Failure('NOT_WAITING', 'the node no longer waits for a command');
-  if (!node && failed) throw createCommandFailure(maintenance, failed);
+  // A node that was drained before the failure stays drained, and waits until the failed command is settled.
+  if (failed && (!node || node.work.command?.state === 'PENDING'))
+    throw createCommandFailure(maintenance, failed);
   if (!node && isFinal(operation.state)) return null;
   if (!node) {
     const turn = operation.steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING');
     return relayWait(turn) ?? 'waiting for the next node';
   }
   const reason = await explainNotReady(deps, plan, node);
-  if (reason !== null || node.work.wentOn || run.cancel.aborted || operation.state !== 'RUNNING')
+  // A failure can be reported during that check. The next poll then refuses.
+  const isBlocked = !failed && listNodesWithCommand(operation, plan, 'FAILED').length > 0;
+  if (reason !== null || isBlocked || node.work.wentOn || run.cancel.aborted || operation.state !== 'RUNNING')
     return reason ?? 'waiting for the next node';
   const { at, by } = toControlRequest(run);
   request.nodeIds = [node.nodeId];
