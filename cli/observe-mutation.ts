@@ -1,5 +1,14 @@
 // Adds to a user's mutation what `skep api` needs to wait for its operation, and removes that from the response.
-import { type FieldNode, Kind, OperationTypeNode, parse, print, type SelectionNode, visit } from 'graphql';
+import {
+  type DocumentNode,
+  type FieldNode,
+  Kind,
+  OperationTypeNode,
+  parse,
+  print,
+  type SelectionNode,
+  visit,
+} from 'graphql';
 import type { SkepClient } from '../client/client.ts';
 import { getResponseKey, parseRootField } from '../client/selection.ts';
 import { isObject } from '../shared/json.ts';
@@ -35,6 +44,23 @@ const prependSelections = (field: FieldNode, text: string): FieldNode => ({
   },
 });
 
+const listUsedVariables = (document: DocumentNode): Set<string> => {
+  const names = new Set<string>();
+  visit(document, { VariableDefinition: () => false, Variable: ({ name }) => void names.add(name.value) });
+  return names;
+};
+
+/** Also removes a variable that only this field has used, because the server rejects an unused one. */
+export const removeRequireSuccess = (document: DocumentNode): DocumentNode => {
+  const stripped = visit(document, {
+    ObjectField: ({ name }) => (name.value === 'requireSuccess' ? null : undefined),
+  });
+  const unused = listUsedVariables(document).difference(listUsedVariables(stripped));
+  return visit(stripped, {
+    VariableDefinition: ({ variable }) => (unused.has(variable.name.value) ? null : undefined),
+  });
+};
+
 const omitRequireSuccess = (variables: Variables): Variables =>
   Object.fromEntries(
     Object.entries(variables).map(([name, value]) => [
@@ -65,11 +91,9 @@ export const observeMutation = async (
         ? prependSelections(node, `${addedOperationKey}: operation { ${operationFields} }`)
         : undefined;
     },
-    ObjectField: ({ name, value }) =>
-      waits && name.value === 'requireSuccess' && value.kind === Kind.BOOLEAN ? null : undefined,
   });
   return {
-    query: print(rewritten),
+    query: print(waits ? removeRequireSuccess(rewritten) : rewritten),
     variables: waits ? omitRequireSuccess(variables) : variables,
     splitResponse: (response) => {
       const data = structuredClone(response);

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { isObject } from '../../shared/json.ts';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
+import { parseJson } from '../parse-json.ts';
 import { collectText, readDocument } from '../values.ts';
 
 type ApiOptions = {
@@ -21,14 +22,6 @@ const readArgument = (text: string): string => {
   return text.startsWith('@') ? readDocument(text.slice(1)) : text;
 };
 
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-};
-
 const splitField = (text: string): [name: string, value: string] => {
   const [, name, value] = /^\$?([_a-z]\w*)=(.*)$/is.exec(text) ?? [];
   if (name === undefined || value === undefined)
@@ -40,23 +33,32 @@ const splitField = (text: string): [name: string, value: string] => {
 };
 
 /** A file stays text, as a stack file must. */
-const parseTypedValue = (text: string): unknown => {
+const parseTypedValue = (name: string, text: string): unknown => {
   if (text.startsWith('@')) return readArgument(text);
-  const value = parseJson(text);
-  if (value !== undefined) return value;
-  if (/^\s*[[{]/.test(text))
-    throw usageError('The value of a variable is not valid JSON.', 'Pass text with -f');
-  return text;
+  if (/^\s*[[{]/.test(text)) return parseJson(text, `The value of ${name}`, 'Pass text with -f');
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+};
+
+const parseVariables = (argument: string): Record<string, unknown> => {
+  const path = argument === '-' || argument.startsWith('@') ? argument.replace(/^@/, '') : null;
+  const source = path === '-' ? 'Standard input' : (path ?? '--variables');
+  const mayBePath = path === null && !/^\s*[[{]/.test(argument);
+  const hint = mayBePath ? 'To read a file, use: --variables @FILE' : null;
+  const value = parseJson(readArgument(argument), source, hint);
+  if (isObject(value)) return value;
+  throw usageError(`${source} is not a JSON object.`, 'Example: {"node": "web-1"}');
 };
 
 const readVariables = ({ variables, rawField = [], field = [] }: ApiOptions): Record<string, unknown> => {
-  const base = variables === undefined ? {} : parseJson(readArgument(variables));
-  if (!isObject(base))
-    throw usageError('--variables is not a JSON object.', 'To read a file, use: --variables @FILE');
+  const base = variables === undefined ? {} : parseVariables(variables);
   return {
     ...base,
     ...Object.fromEntries(rawField.map(splitField)),
-    ...Object.fromEntries(field.map(splitField).map(([name, value]) => [name, parseTypedValue(value)])),
+    ...Object.fromEntries(field.map(splitField).map(([name, value]) => [name, parseTypedValue(name, value)])),
   };
 };
 

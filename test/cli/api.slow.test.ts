@@ -44,6 +44,8 @@ describe(`skep api, on ${enginesLabel}`, () => {
     ['node.graphql', 'skep api @FILE'],
     ["'{ nods }'", 'Cannot query field "nods"'],
     ["'{ eventCursor }' -F 'a=[1'", 'not valid JSON'],
+    ["'{ eventCursor }' --variables vars.json", '--variables @FILE'],
+    ["'{ eventCursor }' --variables @/dev/null", '/dev/null is empty'],
     ["'{ eventCursor }' --cluster test", 'in the document'],
   ])('rejects %s', async (line, message) => {
     expect(await api(line)).toMatchObject({ code: 2, err: expect.stringContaining(message) });
@@ -114,12 +116,14 @@ describe(`skep api, on ${enginesLabel}`, () => {
     expect(started.code).toBe(4);
     const operation = started.data.rollMaintenance.id;
     await lab.waitForStep(operation, 'go-ahead');
-    const result = api(roll('requireSuccess: true'));
+    const withVariable = roll('requireSuccess: $strict').replace('mutation', 'mutation ($strict: Boolean)');
+    const results = [api(roll('requireSuccess: true')), api(`${withVariable} -F strict=true`)];
     await skep('maintenance proceed');
-    expect(await result).toMatchObject({
-      code: 0,
-      data: { rollMaintenance: { id: operation, state: 'SUCCEEDED' } },
-    });
+    for (const result of results)
+      expect(await result).toMatchObject({
+        code: 0,
+        data: { rollMaintenance: { id: operation, state: 'SUCCEEDED' } },
+      });
   });
 
   it('prints a line for each event, from the given cursor and across a restart', async () => {
