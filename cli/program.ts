@@ -5,6 +5,7 @@ import { addCommands, type CommandLoaders } from './load-commands.ts';
 import { scrubSecrets } from './output/scrub.ts';
 import { warnOfRepeatedFlags } from './repeated-flags.ts';
 import { findSubcommand, formatCommandPath, suggestCommand } from './suggest-command.ts';
+import { suggestHostOption, suggestOption } from './suggest-option.ts';
 import { version } from './version.ts';
 
 const commandsByHeading: Record<string, CommandLoaders> = {
@@ -122,6 +123,14 @@ export const createProgram = async (runtime: CliRuntime, args: readonly string[]
   return isUnknown ? buildProgram(runtime) : program;
 };
 
+const suggestForArguments = (program: Command, command: Command, error: string): string | undefined => {
+  if (command.commands.length === 0)
+    return error.startsWith('error: too many arguments') ? suggestHostOption(command) : undefined;
+  const words = [...formatCommandPath(command).split(' ').slice(1), ...command.args];
+  const suggestion = suggestCommand(program, words);
+  return suggestion && `Use ${suggestion}`;
+};
+
 /** Makes every command throw on invalid usage instead of exiting the process. */
 const configureErrorHandling = (program: Command, command: Command): void => {
   const commandPath = formatCommandPath(command);
@@ -132,11 +141,14 @@ const configureErrorHandling = (program: Command, command: Command): void => {
     .showHelpAfterError(`Hint: See ${commandPath} --help`)
     .configureOutput({
       outputError: (text, write) => {
-        const words = [...commandPath.split(' ').slice(1), ...command.args];
-        const suggestion = command.commands.length > 0 ? suggestCommand(program, words) : undefined;
-        if (suggestion) command.showHelpAfterError(`Hint: Use ${suggestion}`);
+        const unknownOption = /^error: unknown option '(.*)'/.exec(text)?.[1];
+        const hint =
+          unknownOption === undefined
+            ? suggestForArguments(program, command, text)
+            : suggestOption(command, unknownOption);
+        if (hint) command.showHelpAfterError(scrubSecrets(`Hint: ${hint}`));
         // Commander's second line guesses by spelling, such as `stack` for `status`.
-        write(scrubSecrets(suggestion ? text.replace(/\n\(Did you mean .*/, '') : text));
+        write(scrubSecrets(hint || unknownOption ? text.replace(/\n\(Did you mean .*/, '') : text));
       },
     });
   for (const child of command.commands) configureErrorHandling(program, child);

@@ -58,9 +58,18 @@ export const commandAlternatives: Readonly<Record<string, readonly string[]>> = 
     'node patch',
     'node reboot',
     'node maintenance',
+    ...['start', 'begin', 'create', 'run'].map((verb) => `maintenance ${verb}`),
   ],
+  'skep maintenance proceed NODE': ['maintenance continue', 'maintenance next', 'maintenance done'],
+  'skep maintenance show, then skep op cancel ID': ['stop', 'cancel', 'abort', 'end'].map(
+    (verb) => `maintenance ${verb}`,
+  ),
+  'skep login': ['auth', 'signin', 'sign-in'],
+  'skep logout': ['auth logout', 'signout', 'sign-out'],
+  'skep whoami': ['auth status', 'auth whoami', 'me'],
+  'skep key create NAME': ['auth token'],
   'skep context use NAME': ['config use-context'],
-  'skep op ls': ['operation', 'operations'],
+  'skep op ls': ['operation', 'operations', 'activity'],
   'skep account ls': ['user', 'users'],
   'skep backup': ['backups', 'cluster backup', 'swarm backup'],
   'skep-server restore, on the server': ['restore', 'cluster restore', 'swarm restore'],
@@ -110,7 +119,7 @@ const findAlternative = (...words: string[]): string | undefined =>
 export const formatCommandPath = (command: Command): string =>
   command.parent ? `${formatCommandPath(command.parent)} ${command.name()}` : command.name();
 
-const formatCommands = (candidates: readonly (Command | undefined)[]): string | undefined =>
+export const formatCommands = (candidates: readonly (Command | undefined)[]): string | undefined =>
   candidates
     .filter((command) => command !== undefined)
     .slice(0, maxSuggestions)
@@ -154,6 +163,7 @@ export const suggestCommand = (
     (object?.commands.length ? suggestInGroup(program, object, first) : undefined) ??
     (first === 'get' ? findAlternative(second) : undefined) ??
     findAlternative(first) ??
+    formatCommands([object?.commands.length === 0 ? object : undefined]) ??
     formatCommands(program.commands.map((parent) => findSubcommand(parent, first))) ??
     formatCommands(program.commands.map((parent) => findByVerb(parent, first)))
   );

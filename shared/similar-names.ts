@@ -44,3 +44,14 @@ export const suggestName = (input: string, names: readonly string[]): string | n
     .sort((a, b) => a.edits - b.edits);
   return best?.name ?? null;
 };
+
+const getNumbers = (name: string): string => (name.match(/\d+/g) ?? []).map(Number).join();
+
+/** A name with another number, such as web-2 for web-4, is another machine and no typo. */
+export const suggestMachineName = (input: string, names: readonly string[]): string | null => {
+  const numbers = getNumbers(input);
+  return suggestName(
+    input,
+    names.filter((name) => numbers === '' || getNumbers(name) === numbers),
+  );
+};

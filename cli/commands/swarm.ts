@@ -1,5 +1,6 @@
 // The `skep swarm` commands that create, join and leave a swarm, with the flags of the Docker CLI. Each
 // host's agent does the work on that host.
+import { isIP } from 'node:net';
 import type { Command } from 'commander';
 import { toSingleLine } from '../../shared/printable.ts';
 import { sh } from '../../shared/shell-quote.ts';
@@ -232,10 +233,17 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         .option('--token <token>', 'not supported: agents need no token', asText),
     async (session, [address], options) => {
       const { role, availability, advertiseAddr, listenAddr, dataPathAddr, labelAdd: labels } = options;
-      if (options.token !== undefined || address)
+      if (options.token !== undefined || address?.startsWith('SWMTKN-'))
         throw usageError(
           '`skep swarm join` takes no token or address. Other users of this machine can see tokens in arguments.',
           'Run skep swarm join --host HOST [--role manager]. Rotate the exposed token: skep swarm join-token --rotate worker',
+        );
+      if (address)
+        throw usageError(
+          '`skep swarm join` takes the host that joins, with --host, and no address of a manager.',
+          isIP(address) !== 0 || address.includes(':')
+            ? 'Use skep swarm join --host HOST. List hosts: skep host ls'
+            : sh`Use skep swarm join --host ${address}`,
         );
       const hosts = await resolveHostsOrSelected(session, options.host);
       if (hosts.length > 1 && (advertiseAddr || listenAddr || dataPathAddr))

@@ -167,9 +167,34 @@ describe('a command that does not exist', () => {
     ['activate w1', 'skep node activate NODE'],
     ['label w1 a=b', 'skep node label NODE KEY=VALUE'],
     ['service status', 'skep service ls'],
+    ['maintenance start web-3', 'skep maintenance roll NODE --graceful'],
+    ['maintenance cancel', 'skep maintenance show, then skep op cancel ID'],
+    ['auth login', 'skep login'],
+    ['auth logout', 'skep logout'],
+    ['server version', 'skep version'],
+    ['swarm leave web-3 web-4', 'skep swarm leave --host web-3 --host web-4'],
+    ['swarm init web-1', 'skep swarm init --host web-1'],
+    ['node ls --json', '--format json'],
+    ['service ls -o json', '--format json'],
+    ['drain web-1 -m test', '--reason TEXT'],
+    ['stack rm shop --no-confirm', '--yes'],
+    ['service logs web --watch', '--follow'],
+    ['node promote web-1 --node=web-2', 'skep node promote NODE'],
     ['patch w1', 'skep maintenance roll NODE --graceful'],
   ])('%s names %s, and nothing else', async (line, command) =>
     expect((await printError(line)).split('\n').slice(1)).toEqual([`Hint: Use ${command}`, '']),
+  );
+
+  it.each([
+    ['--reason test drain web-3', 'Put --reason after the command, at the end of the line'],
+    ['node --format json ls', 'Put --format after the command, at the end of the line'],
+    ['--json node ls', 'Put --format json after the command, at the end of the line'],
+    ['drain web-1 --dryrun', 'Did you mean --dry-run?'],
+    ['drain web-1 --grace', 'Did you mean --graceful?'],
+    ['node ls --long', 'See skep node ls --help'],
+    ['swarm unlock SWMKEY-1-abc', 'See skep swarm unlock --help'],
+  ])('%s gets the hint: %s', async (line, hint) =>
+    expect((await printError(line)).split('\n').slice(1)).toEqual([`Hint: ${hint}`, '']),
   );
 
   it('is corrected by its spelling if nothing else fits', async () => {

@@ -176,6 +176,7 @@ export const createFindNodes = ({
       clusterIds: searched.map(({ id }) => id),
       nodeNames: candidates.flatMap(({ node }) => getNames(node)),
       isRemoval,
+      seesAllHosts: scopeOf(requester) === null,
     });
   };
   return {

@@ -1,6 +1,6 @@
 // Resolves a document's node entries to hosts. An entry that names a host takes precedence over entries that
 // match it.
-import { isSameMachine, suggestName } from '../../../../shared/similar-names.ts';
+import { isSameMachine, suggestMachineName } from '../../../../shared/similar-names.ts';
 import { type Host, isRetiredAndOffline } from '../../../hosts/host.ts';
 import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { remedies } from '../../../platform/remedies.ts';
@@ -92,7 +92,7 @@ const findHostBySimilarName = (hosts: readonly Host[], { host: ref, line }: Node
   const trusted = listByName(hosts.filter(hasTrustedName), ref ?? '');
   const similar = trusted.length > 0 ? trusted : listByName(hosts, ref ?? '');
   if (similar[0] && similar.length === 1) return similar[0];
-  const suggestion = suggestName(
+  const suggestion = suggestMachineName(
     ref ?? '',
     hosts.map(({ name }) => name),
   );
