@@ -122,9 +122,15 @@ const exitWithError = (error: unknown): void => {
   process.exit(2);
 };
 if (name === undefined || (name === 'start' && args.length === 0)) start().catch(exitWithError);
-else
+else {
+  // A reader such as `head` may close the pipe. The command must still finish, and a backup to it fails by itself.
+  for (const stream of [process.stdout, process.stderr])
+    stream.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EPIPE') throw error;
+    });
   import('./commands.ts')
     .then(({ runCommand }) => runCommand([name, ...args], migrations ?? ''))
     .then((code) => {
       process.exitCode = code;
     }, exitWithError);
+}

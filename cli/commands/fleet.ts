@@ -7,11 +7,13 @@ import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.
 import type { FleetStackOptions } from '../fleet-stacks.ts';
 import {
   ApplyFleetDocument,
+  type ApplyFleetInput,
   ClusterFleetDocument,
   ForgetFleetDocument,
   LastFleetApplyDocument,
   PlanFleetDocument,
 } from '../generated/documents.ts';
+import { describeFailure } from '../output/format-failure.ts';
 import {
   type FleetPlan,
   formatFleet,
@@ -19,7 +21,7 @@ import {
   formatQuietDifference,
 } from '../output/format-fleet.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { runAction } from '../run-action.ts';
+import { performAction, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { readDocument } from '../values.ts';
 import { addImageOptions, createVariablesOption } from './stack-options.ts';
@@ -40,6 +42,17 @@ const describePartialApply = async (session: Session, cluster: string): Promise<
       return `${done} of ${node.targets.length} steps are done (skep op show ${quoteForShell(node.id)})`;
   }
   return null;
+};
+
+/** A mistyped cluster name plans a new swarm on a host that has one. Only a dry run finds that it would be refused. */
+const printRefusal = async (session: Session, input: ApplyFleetInput): Promise<void> => {
+  try {
+    const { operation } = await performAction(session, ApplyFleetDocument, input, { dryRun: true });
+    if (operation.failure && operation.failure.code !== 'FORBIDDEN') session.err(describeFailure(operation));
+  } catch (error) {
+    // The caller may only be allowed to plan.
+    if (Object(error).code !== 'FORBIDDEN') throw error;
+  }
 };
 
 export const addFleet = (runtime: CliRuntime, program: Command): void => {
@@ -76,6 +89,7 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
       else if (session.quiet)
         for (const difference of plan.differences) session.out(formatQuietDifference(difference));
       else session.out(formatFleetPlan(plan));
+      if (plan.steps[0]?.mutation === 'initCluster') await printRefusal(session, { document, stacks });
       return plan.inSync ? 'succeeded' : 'differs';
     },
   );

@@ -1,6 +1,7 @@
 // An HTTP endpoint other than GraphQL. It checks the method, sets common headers, and reports errors in
 // GraphQL's format.
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { toWriteFailure } from './database/database-error.ts';
 import { Failure, toFailureInfo } from './failure.ts';
 import type { Log } from './log.ts';
 
@@ -22,7 +23,7 @@ const statusByCode: Partial<Record<string, number>> = {
 };
 
 const sendFailure = (response: ServerResponse, error: unknown): void => {
-  const { code, message, hint, retryable } = toFailureInfo(error);
+  const { code, message, hint, retryable } = toFailureInfo(toWriteFailure(error) ?? error);
   const retryAfter = error instanceof Failure ? error.retryAfterSeconds : null;
   response
     .writeHead(statusByCode[code] ?? 500, {

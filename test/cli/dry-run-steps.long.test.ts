@@ -52,6 +52,14 @@ it('suggests the similar name for a mistyped cluster', async () => {
   expect(err).toMatch(/no cluster tests.*did you mean test\?/is);
 });
 
+it.each([
+  ['tests', /no cluster tests.*did you mean test\?/is],
+  ['other', /^Error: .*swarm/i],
+])('shows the refusal in the plan for the cluster name %s', async (name, refusal) => {
+  const { code, err } = await createAdminCli(system)('fleet plan -', { input: toDocument(name) });
+  expect([code, err]).toEqual([7, expect.stringMatching(refusal)]);
+});
+
 it.each(['fleet apply', 'fleet plan'])('%s says that the file is empty', async (command) => {
   const file = join(system.dir, 'empty.yaml');
   writeFileSync(file, '');

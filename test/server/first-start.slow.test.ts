@@ -1,10 +1,12 @@
 // On the first start, the key is shown once the server listens, and the link signs in. Later a command
 // creates another link.
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../lab/client.ts';
@@ -66,6 +68,16 @@ describe('the first start', () => {
     expect(await follow(/\S+#ticket=\S+/.exec(log)?.[0] ?? '')).toBe('first admin');
     const { viewer } = await createRequester(() => server.url, server.adminKey)('{ viewer { role } }');
     expect(viewer.role).toBe('ADMIN');
+  });
+
+  it.each([
+    [['sign-in-link'], 0, /^$/],
+    [['backup', '--to', '-'], 2, /^skep-server backup: .*\n$/],
+  ])('%j ends without a stack trace if nothing reads its output', async (args, code, message) => {
+    const child = spawn(process.execPath, [program, ...args, '--data', data]);
+    child.stdout.destroy();
+    const [stderr, [exitCode]] = await Promise.all([readText(child.stderr), once(child, 'close')]);
+    expect([exitCode, stderr]).toEqual([code, expect.stringMatching(message)]);
   });
 
   it('a command on the server creates another link', async () => {

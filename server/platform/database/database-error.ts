@@ -1,6 +1,6 @@
 // The error type of the database layer, with a code that callers can handle.
 
-import { auditUnavailable } from '../failure.ts';
+import { auditUnavailable, Failure } from '../failure.ts';
 
 /**
  * - `DISK_FULL`, `LOCKED`, `IO`, `READ_ONLY`, `CORRUPT`: the database could not write, and nothing was
@@ -62,6 +62,19 @@ export const rethrowAsAuditUnavailable =
   (error: unknown): never => {
     throw error instanceof DatabaseError ? auditUnavailable(`${subject}: ${error.code}`, error) : error;
   };
+
+const writeFaults: Partial<Record<DatabaseErrorCode, [message: string, hint: string]>> = {
+  DISK_FULL: ['the disk of the server’s database is full', 'free some space, then try again'],
+  LOCKED: ['another program has locked the server’s database', 'stop that program, then try again'],
+  READ_ONLY: ['the server’s database is read-only', 'check its disk and its permissions, then try again'],
+  IO: ['the server cannot read or write its database', 'check its disk or its connection, then try again'],
+};
+
+/** Returns what a caller is told about a write that the database could not make, or null for any other error. */
+export const toWriteFailure = (error: unknown): Failure | null => {
+  const fault = error instanceof DatabaseError ? writeFaults[error.code] : undefined;
+  return fault ? new Failure('DATABASE_UNAVAILABLE', ...fault) : null;
+};
 
 /**
  * Turns a failure of the database itself, not of the query, into a {@link DatabaseError}.

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../../lab/processes.ts';
 import { postgresLacks } from '../../support/database.ts';
+import { runServerCommand } from '../../support/server-command.ts';
 
 it.runIf(process.getuid?.() === 0 && !postgresLacks('a local disk'))(
   'names a full disk until there is space',
@@ -28,6 +29,10 @@ it.runIf(process.getuid?.() === 0 && !postgresLacks('a local disk'))(
     const filler = join(data, 'filler');
     expect(() => writeFileSync(filler, Buffer.alloc(16 * 1_048_576))).toThrow('ENOSPC');
     expect(await readReadiness()).toBe('200 ready: the disk with the database is full, so changes fail\n');
+    expect(await runServerCommand(['sign-in-link', '--data', data])).toMatchObject({
+      code: 2,
+      text: expect.stringContaining('the disk of the server’s database is full; free some space'),
+    });
     rmSync(filler);
     expect(await readReadiness()).toBe('200 ready\n');
   },
