@@ -78,7 +78,7 @@ export const removeComposeOnlyKeys = (root: Mapping, warn: Warn): void => {
       for (const key of [...mapping.keys()]) {
         if (!Object.hasOwn(adviceByKey, key)) continue;
         mapping.delete(key);
-        warn([...path, key], ['Swarm ignores it', adviceByKey[key]].filter(Boolean).join('; '));
+        warn([...path, key], ['is ignored in a swarm', adviceByKey[key]].filter(Boolean).join('; '));
       }
     });
 };

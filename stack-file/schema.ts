@@ -216,7 +216,7 @@ export const object = <T extends FieldSchemas>(
             [...path, key],
             `needs version "3.${field.since}" or none at the top; the file says "3.${context.version}"`,
           );
-        else if (extra === 'drop') context.warn([...path, key], 'docker drops this unknown property');
+        else if (extra === 'drop') context.warn([...path, key], 'is an unknown property, which Docker drops');
         else if (context.version < extra || !key.startsWith('x-'))
           context.report(
             [...path, key],

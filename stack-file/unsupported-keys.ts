@@ -32,8 +32,8 @@ const unsupportedKeys = [
 const silentlyDroppedKeys = ['depends_on', 'tmpfs', 'oom_score_adj'];
 
 const deprecatedKeys: Record<string, string> = {
-  container_name: 'docker ignores it; tasks have names of their own',
-  expose: 'docker ignores it; services of one network reach all ports',
+  container_name: 'is ignored in a swarm; each task gets its own name',
+  expose: 'is ignored in a swarm; services on the same network can reach all ports',
 };
 
 type Report = (path: Path, message: string) => void;
@@ -56,11 +56,12 @@ export const checkUnsupportedKeys = (
         warn(
           path,
           value === 'no'
-            ? 'a swarm restarts tasks all the same; use deploy.restart_policy.condition: none'
-            : 'use deploy.restart_policy, which says more',
+            ? 'is ignored in a swarm, so tasks still restart; set deploy.restart_policy.condition to none'
+            : 'is ignored in a swarm; use deploy.restart_policy instead',
         );
-      else if (unsupportedKeys.includes(key)) warn(path, 'docker ignores it in a swarm');
-      else if (silentlyDroppedKeys.includes(key)) warn(path, 'docker ignores it silently');
+      else if (unsupportedKeys.includes(key)) warn(path, 'is ignored in a swarm');
+      else if (silentlyDroppedKeys.includes(key))
+        warn(path, 'is ignored in a swarm, without a warning from Docker');
       else if (Object.hasOwn(deprecatedKeys, key)) warn(path, deprecatedKeys[key] ?? '');
     }
   }

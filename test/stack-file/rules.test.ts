@@ -359,9 +359,9 @@ services:
 describe('a warning names what docker ignores', () => {
   it.each([
     ['ports: ["127.0.0.1:80:80"]', 'open on all addresses'],
-    ['restart: "no"', 'restarts tasks all the same'],
-    ['oom_score_adj: 5', 'ignores it silently'],
-    ['container_name: x', 'names of their own'],
+    ['restart: "no"', 'tasks still restart'],
+    ['oom_score_adj: 5', 'without a warning from Docker'],
+    ['container_name: x', 'gets its own name'],
     ['hostname: $U', 'the variable U is not set'],
     ['labels: {a: "${U?msg} $A"}', 'docker ignores this error'],
     ['env_file: quoted.env', 'quotes and comments are part of the value of A2'],
@@ -374,7 +374,7 @@ describe('a warning names what docker ignores', () => {
         file: '1.yml',
         line: 2,
         path: 'services.s1.restart',
-        message: 'use deploy.restart_policy, which says more; also in line 3, 4, 5 and 2 more',
+        message: 'is ignored in a swarm; use deploy.restart_policy instead; also in line 3, 4, 5 and 2 more',
       },
     ]);
   });
