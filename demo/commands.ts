@@ -92,8 +92,8 @@ const contextOverrides = [
 ];
 
 /**
- * Writes the commands `skep`, `skep-server` and `demo-power` for this demo. This `skep` has its own context, so it
- * asks before a risky change as an installed `skep` does, and the user's contexts are not read or changed.
+ * Writes the commands `skep`, `skep-server`, `demo-power` and `demo-link` for this demo. This `skep` has its own
+ * context, so it asks before a risky change as an installed `skep` does, and the user's contexts are not read or changed.
  * @param dir the demo's data folder.
  * @param cluster the default cluster. With --keep, the server also has the clusters of earlier demos.
  * @returns the shell command that puts them on the PATH.
@@ -104,12 +104,14 @@ export const writeCommandScripts = ({
   dir,
   cluster,
   powerSocket,
+  demoJsonPath,
 }: {
   url: string;
   adminKey: string;
   dir: string;
   cluster: string | null;
   powerSocket: string;
+  demoJsonPath: string;
 }): string => {
   const binDir = join(dir, 'bin');
   mkdirSync(binDir, { recursive: true });
@@ -132,5 +134,6 @@ export const writeCommandScripts = ({
   writeScript('skep', cliEnv, 'dist/skep-launcher.cjs');
   writeScript('skep-server', { SKEP_DATA_DIR: join(dir, 'data') }, 'dist/server.cjs');
   writeScript('demo-power', {}, 'demo/power-command.mjs', powerSocket);
+  writeScript('demo-link', {}, 'demo/link-command.mjs', demoJsonPath);
   return `export PATH=${quote(binDir)}:"$PATH"`;
 };

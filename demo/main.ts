@@ -58,7 +58,7 @@ const formatSuggestions = ({ hosts }: DemoSystem, isIdle: boolean): string[] => 
   return [
     ...(isIdle ? [['skep host ls', 'list the hosts']] : swarmSuggestions),
     [`demo-power off ${powerHost}`, `switch a host off; to bring it back: demo-power on ${powerHost}`],
-    ['skep-server sign-in-link', 'print a new link to the console'],
+    ['demo-link', 'print a new link to the console'],
   ].map(([command = '', description]) => `  ${command.padEnd(30)} ${description}`);
 };
 
@@ -79,7 +79,7 @@ const printNextSteps = async ({
   powerSocket: string;
   viteOrigin: string | undefined;
 }): Promise<void> => {
-  const { name, password } = await createDemoAccount(system.request);
+  const { name, password } = await createDemoAccount(system.request, 'demo', 'for the example dashboard');
   const { createSignInLink } = await system.request(
     'mutation { createSignInLink(input: { reason: "the demo invites" }) { link } }',
   );
@@ -96,7 +96,7 @@ const printNextSteps = async ({
     'Console (the link works once, for five minutes):',
     `  ${createSignInLink.link.replace(system.console, viteOrigin ?? system.console)}`,
     'For commands, run this in another terminal:',
-    `  ${writeCommandScripts({ url: system.url, adminKey: system.adminKey, dir, cluster, powerSocket })}`,
+    `  ${writeCommandScripts({ url: system.url, adminKey: system.adminKey, dir, cluster, powerSocket, demoJsonPath })}`,
     'Then try:',
     ...formatSuggestions(system, cluster === null),
   ];

@@ -1,6 +1,7 @@
 // Runs the demo's scenario through the API. Each step prints one line.
 import { setTimeout as delay } from 'node:timers/promises';
-import { createRequester, type GraphQLRequester } from '../lab/client.ts';
+import type { GraphQLRequester } from '../lab/client.ts';
+import { createDemoAccount, signIn } from './account.ts';
 import { printSummary } from './report.ts';
 import { formatStackFile, stackName, writeSimulatedData } from './stack.ts';
 import type { DemoHost, DemoSystem } from './system.ts';
@@ -79,13 +80,8 @@ const promoteNodes = async (step: RunStep, names: readonly string[], cluster: st
   );
 };
 
-const createColleagueRequester = async ({ request, url }: DemoSystem): Promise<GraphQLRequester> => {
-  const { createApiKey } = await request(
-    'mutation($name: String!) { createApiKey(input: { name: $name, role: OPERATOR, reason: "a colleague joins" }) { key } }',
-    { name: colleague },
-  );
-  return createRequester(() => url, createApiKey.key);
-};
+const createColleagueRequester = async ({ request, url }: DemoSystem): Promise<GraphQLRequester> =>
+  signIn(url, await createDemoAccount(request, colleague, 'a colleague joins'));
 
 const drainNode = (step: RunStep, node: string, cluster: string): Promise<Operation> =>
   step(

@@ -7,6 +7,14 @@ export type GraphQLResponse = {
 /** This is longer than any mutation waits (`waitSeconds` is at most 120). */
 const defaultTimeoutMs = 180_000;
 
+/** An API key, or the cookie of a session. */
+type Credential = string | { cookie: string };
+
+const toAuthHeaders = (url: string, credential: Credential): Record<string, string> =>
+  typeof credential === 'string'
+    ? { authorization: `Bearer ${credential}` }
+    : { cookie: credential.cookie, origin: new URL(url).origin };
+
 /**
  * POSTs a document and returns the HTTP status and body unchanged.
  * The timeout uses a race instead of an AbortSignal, because Node's fetch loses a response whose connection
@@ -16,7 +24,7 @@ const defaultTimeoutMs = 180_000;
  */
 export const postGraphQL = async (
   url: string,
-  key: string | null,
+  credential: Credential | null,
   query: string,
   variables: Record<string, unknown> = {},
   timeoutMs: number = defaultTimeoutMs,
@@ -29,7 +37,7 @@ export const postGraphQL = async (
         accept: 'application/json',
         // A keep-alive connection may be closed just as it is reused, which would lose the request.
         connection: 'close',
-        ...(key === null ? {} : { authorization: `Bearer ${key}` }),
+        ...(credential === null ? {} : toAuthHeaders(url, credential)),
       },
       body: JSON.stringify({ query, variables }),
     });
@@ -49,9 +57,9 @@ export type GraphQLRequester = <T = Record<string, any>>(
 
 /** Creates a function that sends a document and returns its data, or throws if the response has errors. */
 export const createRequester =
-  (url: () => string, key: string): GraphQLRequester =>
+  (url: () => string, credential: Credential): GraphQLRequester =>
   async <T>(query: string, variables: Record<string, unknown> = {}): Promise<T> => {
-    const { body } = await postGraphQL(url(), key, query, variables);
+    const { body } = await postGraphQL(url(), credential, query, variables);
     if (body.errors || !body.data)
       throw new Error(
         `${body.errors?.map(({ message, extensions }) => `${extensions?.code}: ${message}`).join('; ')} in ${query.slice(0, 200)}`,

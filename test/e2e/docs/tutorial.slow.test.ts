@@ -71,10 +71,19 @@ it('README.md', { timeout: 300_000 }, async () => {
   await expect(runCommand(problems)).rejects.toMatchObject({
     stdout: expect.stringContaining('shop has 0 of 2 tasks'),
   });
+  await expect(runCommand('skep drain web-4')).rejects.toMatchObject({
+    stderr: expect.stringMatching(/has not joined a swarm.*skep swarm join --host web-4/s),
+  });
+  await expect(runCommand('skep swarm join web-4')).rejects.toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('Hint: Use skep swarm join --host web-4\n'),
+  });
   expect((await runCommand(joinSpare)).stderr).toBe('');
   await expect(runCommand(drain)).rejects.toMatchObject({
     code: 3,
-    stderr: expect.stringContaining('blog_db would stop'),
+    stderr: expect.stringMatching(
+      /blog_db would stop.*stays down: no node can run it, because it is pinned/s,
+    ),
   });
 
   // On a terminal, the demo's skep asks as an installed skep does, whatever the user's own settings are.
@@ -94,9 +103,21 @@ it('README.md', { timeout: 300_000 }, async () => {
     output: expect.stringContaining('blog_db would stop'),
   });
   expect(await answerNo('skep service move blog_db --to web-4')).toMatchObject({ code: 3, wasAsked: true });
+  for (const [command, question] of [
+    ['skep maintenance roll web-1 --graceful', 'This stops blog_db. Continue?'],
+    ['skep stack rm blog', 'This stops blog_db, blog_web. Continue?'],
+  ] as const)
+    expect(await answerNo(command)).toMatchObject({ code: 3, output: expect.stringContaining(question) });
   expect(existsSync(userConfig)).toBe(false);
 
-  expect((await runInlineCommand('skep-server sign-in-link')).stdout).toContain('/#ticket=skep_ticket_');
+  const { origin, hash } = new URL((await runInlineCommand('demo-link')).stdout);
+  const session = await fetch(`${origin}/session`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', origin },
+    body: JSON.stringify({ ticket: hash.replace('#ticket=', '') }),
+  });
+  const cookie = session.headers.get('set-cookie')?.split(';')[0] ?? '';
+  const asVisitor = createRequester(() => demo.json().url, { cookie });
 
   const [subscription, mutation, , event, query] = readSnippets('README.md')
     .filter(({ language }) => language === 'graphql' || language === 'json')
@@ -108,7 +129,7 @@ it('README.md', { timeout: 300_000 }, async () => {
   ]);
   const { run } = createResponseChecker('README.md');
   const events = await follow(snippet('README.md', 'Follow'));
-  await run(graphql, snippet('README.md', 'Label'));
+  await run(asVisitor, snippet('README.md', 'Label'));
   expect({ nodeChanged: await events.next(isLabelChange, 'the label') }).toEqual(JSON.parse(event ?? ''));
 
   const waitForHealth = (state: string) =>
@@ -122,6 +143,10 @@ it('README.md', { timeout: 300_000 }, async () => {
 
   await waitForHistory('disk=ssd');
   await run(graphql, snippet('README.md', 'WhoDidIt'));
+  const { operations } = await graphql(
+    '{ operations(filter: { action: "drainNodes" }) { edges { node { actor { kind name } } } } }',
+  );
+  expect(operations.edges).toContainEqual({ node: { actor: { kind: 'PERSON', name: 'maria' } } });
 });
 
 it('docs/start/tutorial.md', { timeout: 300_000 }, async () => {
@@ -150,5 +175,11 @@ it('docs/start/tutorial.md', { timeout: 300_000 }, async () => {
   const { leaveSwarm } = await run(graphql, snippet('docs/start/tutorial.md', 'Leave'));
   expect(leaveSwarm.state).toBe('SUCCEEDED');
   await waitForHistory('made web-4 leave');
+  await run(graphql, snippet('docs/start/tutorial.md', 'Remove'));
   await run(graphql, snippet('docs/start/tutorial.md', 'WhoDidIt'));
+  await until(async () => {
+    const { problems } = await graphql('{ problems { severity what } }');
+    expect(problems.filter(({ severity }: any) => severity !== 'NOTE')).toEqual([]);
+    return true;
+  }, 'no problem is left');
 });
