@@ -66,8 +66,8 @@ const toTargetAttributes = (target: string | null): Attributes =>
   target === null ? {} : { 'skep.target': target };
 
 /**
- * @param save writes the current state of the operation. It is called after each change that subscribers may
- * see.
+ * @param save writes the current state of the operation, if that has changed. It is called after each report that
+ * subscribers may see.
  */
 export const createRun = ({
   action,
@@ -152,13 +152,11 @@ export const createRun = ({
       const updateStep: UpdateStep = (report, { stalledSince, waitReason, childOperationId } = {}) => {
         if (step.endedAt !== null) return;
         const { detail: text, summary, awaitedAction } = toStepStatus(report);
-        const isUnchanged = step.detail === text && step.waitReason === waitReason;
         step.stalledSince = stalledSince?.toISOString();
         step.waitReason = waitReason;
         step.summary = summary;
         step.awaitedAction = awaitedAction;
         step.childOperationId = childOperationId;
-        if (isUnchanged) return;
         step.detail = text;
         save();
       };

@@ -1,5 +1,5 @@
 // Decides when an operation is saved: progress is debounced, state that must not be lost is written
-// immediately, and the outcome is written once.
+// immediately, the outcome is written once, and an unchanged operation is not written at all.
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
@@ -61,6 +61,8 @@ export const createOperationSaving = ({
       });
     const write = async (ended: boolean, unsaved: Operation | null = null): Promise<void> => {
       await active.recorded;
+      // A clone has plain prototypes, which the objects of a GraphQL input lack.
+      if (!ended && isDeepStrictEqual(operation, active.lastSaved, { skipPrototype: true })) return;
       const snapshot = structuredClone(operation);
       await store.save(snapshot, { previous: active.lastSaved, unsaved, ended });
       active.lastSaved = snapshot;

@@ -10,18 +10,21 @@ import type { Run } from './action.ts';
 export const computeDeadline = (clock: Clock, from: Date, seconds: number): Date =>
   new Date(from.getTime() + clock.workTimeoutMs(seconds * 1_000));
 
+type WaitOptions = { intervalMs?: number; pause?: () => Promise<void> } & ({ timeoutMs: number } | { deadline: Date });
+
 /**
  * Polls until the result is not null. The first argument, usually a `Run`, provides the clock and the abort
  * signal.
  * @param limit a deadline, or a minimum timeout (see `Clock.workTimeoutMs`).
  * @param intervalMs the delay between polls, 100 by default.
+ * @param pause replaces that delay. It must end when the signal is aborted.
  * @returns the result, or null on timeout.
  * @throws the signal's reason if it is aborted, and anything that `poll` throws.
  */
 export const waitFor = async <T>(
   { clock, signal }: { clock: Clock; signal?: AbortSignal },
   poll: () => Promise<T | null>,
-  { intervalMs = 100, ...limit }: { intervalMs?: number } & ({ timeoutMs: number } | { deadline: Date }),
+  { intervalMs = 100, pause = () => clock.delay(intervalMs, signal), ...limit }: WaitOptions,
 ): Promise<T | null> => {
   const remainingMs =
     'deadline' in limit
@@ -33,7 +36,7 @@ export const waitFor = async <T>(
     const result = await poll();
     if (result !== null) return result;
     if (clock.monotonicMs() >= endMs) return null;
-    await clock.delay(intervalMs, signal);
+    await pause();
   }
 };
 
