@@ -1,4 +1,4 @@
-// Reads the CPU and memory usage of a running process from /proc.
+// Reads the CPU, memory and disk usage of a running process from /proc.
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
@@ -51,3 +51,7 @@ export const measureCpuMs = async (pid: number, work: () => Promise<void>): Prom
   await work();
   return readCpuMs(pid) - before;
 };
+
+/** Returns the bytes that a process has sent to storage so far, without those for sockets and pipes. */
+export const readWrittenBytes = (pid: number): number =>
+  Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);

@@ -34,12 +34,13 @@ import { storm } from './measures/storm.ts';
 import { usageFleet } from './measures/usage-fleet.ts';
 import { usageHistory } from './measures/usage-history.ts';
 import { volumeCopy, volumeDistantCopy, volumeStreamMemory } from './measures/volume-copy.ts';
+import { waitingDeployment } from './measures/waiting-deployment.ts';
 import { whatIf } from './measures/what-if.ts';
 
 export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   Footprint: [idleServer, idleAgent, idleFleet, agentUsage, probeCost],
   API: [engineToSubscriber, mutationMeasure, nodeChanges, nodeList, bulkLabels, nodes, fanOut],
-  Deployments: [stackDeploy, pipelineWait, gitSync],
+  Deployments: [stackDeploy, pipelineWait, waitingDeployment, gitSync],
   Patching: [patching],
   'Protecting data': [pinHold],
   'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],

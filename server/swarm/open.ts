@@ -55,8 +55,8 @@ import { checkNodeChange } from './services/data/warnings/empty-start-warnings.t
 import { checkHold } from './services/data/warnings/replacement-hold.ts';
 import { getCachedImpactState } from './services/impact-state.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
-import { createReadServices, type OnServiceRead } from './services/read.ts';
-import { createReadChanges } from './services/read-changes.ts';
+import { createReadServices } from './services/read.ts';
+import { createReadChanges, type OnServiceRead } from './services/read-changes.ts';
 import { createReadJobTasks, createReadReplicaTasks } from './services/read-unlisted-tasks.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
 import { createTaskExplainer } from './services/task-explainer.ts';
@@ -146,8 +146,8 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     boundVolumes.noteService(...read);
   };
   const readDeps = { ...deps, explainKills, state, onRead };
-  const readServices = createReadServices(readDeps);
   const readChanges = createReadChanges(readDeps);
+  const readServices = createReadServices({ ...readDeps, changes: readChanges });
   const watchObjects = createObjectWatcher({
     ...deps,
     read: createReadObjects({

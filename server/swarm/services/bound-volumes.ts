@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import type { OnServiceRead } from './read.ts';
+import type { OnServiceRead } from './read-changes.ts';
 
 export type VolumeMount = { name: string; digest: string | null; isBound: boolean };
 

@@ -1,10 +1,10 @@
 // Reads the changes to a cluster's services and tasks, and caches all of them in memory.
+import type { AnnotatedService } from '../../../protocol/results/services.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../tasks/out-of-memory.ts';
 import { parseTasks } from '../tasks/tasks.ts';
-import type { OnServiceRead } from './read.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
 
@@ -14,6 +14,9 @@ export type ChangedServices = {
   gone: readonly string[] | null;
   acknowledge(): void;
 };
+
+/** Receives each service that was added to the state, and the engine's JSON of it. */
+export type OnServiceRead = (clusterId: string, service: Service, raw: AnnotatedService) => void;
 
 export type ReadChanges = ReturnType<typeof createReadChanges>;
 
@@ -32,7 +35,7 @@ const toKnownMarks = (
 /** The limit for one engine call. 1,000 tasks are 1 MB. */
 const maxTasks = 1_000;
 /** The ids are part of the URL, which a proxy in front of the engine may limit to 8 kB. */
-const maxServices = 200;
+export const maxServicesById = 200;
 
 export const createReadChanges = ({
   state,
@@ -64,7 +67,7 @@ export const createReadChanges = ({
         state.tasks(clusterId, id).length,
         state.service(clusterId, id)?.desiredTasks ?? 0,
       );
-      if (tasks + taskCount > maxTasks || groups.at(-1)?.length === maxServices) {
+      if (tasks + taskCount > maxTasks || groups.at(-1)?.length === maxServicesById) {
         groups.push([]);
         tasks = 0;
       }

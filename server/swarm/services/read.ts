@@ -15,9 +15,11 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import type { ExplainKills } from '../tasks/out-of-memory.ts';
 import { parseTasks, type Task } from '../tasks/tasks.ts';
 import { findHoldWait, type HoldWait } from './data/pins/hold-wait.ts';
-import { explainFullSubnet, getAddressUsage } from './full-subnet.ts';
+import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import { withObservedTimes } from './kinds/run-times.ts';
 import type { StoredSpec } from './privileged.ts';
+import type { OnServiceRead, ReadChanges } from './read-changes.ts';
+import { createUnchangedCheck } from './unchanged-check.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
 
@@ -74,14 +76,12 @@ export type ServiceRead = {
   startedAt: Date;
 };
 
-/** Receives each service that was added to the state, and the engine's JSON of it. */
-export type OnServiceRead = (clusterId: string, service: Service, raw: AnnotatedService) => void;
-
 export type ReadServices = ReturnType<typeof createReadServices>;
 
 export const createReadServices = ({
   explainKills,
   state,
+  changes,
   onRead,
   clock,
   ...deps
@@ -89,9 +89,11 @@ export const createReadServices = ({
   explainKills: ExplainKills;
   /** The in-memory state, which each read of a single service updates. */
   state: WritableSwarmState;
+  changes: ReadChanges;
   onRead: OnServiceRead;
   clock: Clock;
 }) => {
+  const getAddressUsage = createAddressUsageCache(state, deps.clusters);
   const queryServices = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
     const { services } = await queryManager(deps, clusterId, { kind: 'ReadServices', ofService });
     return mapInSlices(services, (service) => engineServiceSchema.parse(service));
@@ -146,11 +148,12 @@ export const createReadServices = ({
      * @throws Failure like `all`
      */
     one,
+    confirmUnchanged: createUnchangedCheck({ state, changes, clock }),
     /** Names the service's network that has no free address, from the in-memory state. Returns null if none is known. */
     describeFullSubnet: (clusterId: string, serviceId: string): string | null => {
       const cluster = deps.clusters.find(clusterId);
       return (
-        (cluster && explainFullSubnet(getAddressUsage(state, cluster), cluster, serviceId, false)?.text) ??
+        (cluster && explainFullSubnet(getAddressUsage(cluster), cluster, serviceId, false)?.text) ??
         null
       );
     },

@@ -183,10 +183,11 @@ export const createSwarmState = (): WritableSwarmState => {
         if (!before || before.at <= at)
           known.services.set(service.id, { service: { ...service, clusterId }, at });
       }
-      known.sorted = null;
       known.hasFailed = false;
       if (isWhole) known.servicesAt = at;
-      if (found.length + gone.length > 0) notifyListeners(clusterId);
+      if (found.length + gone.length === 0) return;
+      known.sorted = null;
+      notifyListeners(clusterId);
     },
     keepTasks: (clusterId, { found, of, at }) => {
       const known = getOrCreateCache(clusterId);

@@ -22,6 +22,7 @@ import {
   keepsFailing,
 } from './rollout-status.ts';
 import { haveRunsSucceeded, listRunWarnings, type ObservedRuns } from './runs.ts';
+import { createServicePoller } from './service-poller.ts';
 import { summarizeTaskErrors } from './task-errors.ts';
 import {
   createConditionTimer,
@@ -31,8 +32,6 @@ import {
   type VerdictOptions,
   withEarlierFailures,
 } from './verdict.ts';
-
-const pollIntervalMs = 250;
 
 /** Ends the wait before the deadline: with a failure, or with the reason why the service is no longer awaited. */
 export type EarlyVerdict = {
@@ -156,6 +155,7 @@ export const converge = async (
     services.isNodeDown(clusterId, nodeId),
   );
   const { canResume, resumeIfStopped } = createUpdateResumer(run, options);
+  const poller = createServicePoller(services, run, clusterId, serviceId);
   let last = null as Verdict | null;
   let skipReason = null as string | null;
   let { firstRead } = options;
@@ -163,7 +163,7 @@ export const converge = async (
 
   const poll = async (): Promise<ServiceRead | 'cancelled' | 'skipped' | 'gone' | null> => {
     if (run.cancel.aborted) return 'cancelled';
-    const read = await services.one(clusterId, serviceId).catch(catchFailure);
+    const read = await poller.read().catch(catchFailure);
     if (read instanceof Failure) return null;
     if (read === null) return 'gone';
     run.setUnknown(false);
@@ -186,7 +186,7 @@ export const converge = async (
   };
 
   const found =
-    (await waitFor(run, poll, { deadline, intervalMs: pollIntervalMs })) ??
+    (await waitFor(run, poll, { deadline, pause: poller.pause })) ??
     (last?.state === 'RUN_UNFINISHED' ? last.read : null);
   if (found === 'cancelled') {
     skipTarget(target, `${run.cancel.reason}; Docker continues with ${target.name}`);
