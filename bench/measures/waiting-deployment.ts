@@ -21,7 +21,14 @@ const deployUnplaceable = async ({ graphql }: System, count: number): Promise<st
   });
   const { deployStack } = await graphql(
     'mutation($input: DeployStackInput!) { deployStack(input: $input) { id } }',
-    { input: { stack: 'waiting', files: [{ name: 'stack.json', content }], resolveImage: 'NEVER', waitSeconds: 0 } },
+    {
+      input: {
+        stack: 'waiting',
+        files: [{ name: 'stack.json', content }],
+        resolveImage: 'NEVER',
+        waitSeconds: 0,
+      },
+    },
   );
   await until(
     async () => (await countWaitingSteps(graphql, deployStack.id)) === count,
@@ -33,20 +40,25 @@ const deployUnplaceable = async ({ graphql }: System, count: number): Promise<st
 };
 
 const countWaitingSteps = async (graphql: System['graphql'], id: string): Promise<number> => {
-  const { operation } = await graphql('query($id: ID!) { operation(id: $id) { steps { waitReason } } }', { id });
+  const { operation } = await graphql('query($id: ID!) { operation(id: $id) { steps { waitReason } } }', {
+    id,
+  });
   return operation.steps.filter(({ waitReason }: { waitReason: string | null }) => waitReason).length;
 };
 
 /** Labels a node, and returns the seconds until the deployment has succeeded. */
 const timeEnd = async (system: System, id: string): Promise<number> => {
   const startedMs = performance.now();
-  await system.graphql('mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { state } }', {
-    input: {
-      nodes: [at(system.members, 0).host.hostname],
-      set: [{ key: 'fits', value: 'yes' }],
-      requireSuccess: true,
+  await system.graphql(
+    'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { state } }',
+    {
+      input: {
+        nodes: [at(system.members, 0).host.hostname],
+        set: [{ key: 'fits', value: 'yes' }],
+        requireSuccess: true,
+      },
     },
-  });
+  );
   await until(
     async () => {
       const { operation } = await system.graphql('query($id: ID!) { operation(id: $id) { state } }', { id });
@@ -69,7 +81,13 @@ export const waitingDeployment: Measure = {
       compare: 'ours',
       goal: 3,
     },
-    { id: 'waitingWrites', what: 'Writes of the server to disk meanwhile', unit: 'kB/s', compare: 'ours', goal: 50 },
+    {
+      id: 'waitingWrites',
+      what: 'Writes of the server to disk meanwhile',
+      unit: 'kB/s',
+      compare: 'ours',
+      goal: 50,
+    },
     {
       id: 'waitingEnd',
       what: 'From the label that lets these services start until the deployment ends, with 5 s of monitor time',
@@ -110,7 +128,8 @@ export const waitingDeployment: Measure = {
       waitingCpu.push({ ours: cpu, reference: idle.cpu });
       waitingWrites.push({ ours: writes, reference: idle.writes });
     }
-    if ((await countWaitingSteps(system.graphql, id)) !== count) throw new Error('the deployment stopped waiting');
+    if ((await countWaitingSteps(system.graphql, id)) !== count)
+      throw new Error('the deployment stopped waiting');
     return { waitingCpu, waitingWrites, waitingEnd: [{ ours: await timeEnd(system, id), reference: 0 }] };
   },
 };

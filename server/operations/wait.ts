@@ -10,7 +10,10 @@ import type { Run } from './action.ts';
 export const computeDeadline = (clock: Clock, from: Date, seconds: number): Date =>
   new Date(from.getTime() + clock.workTimeoutMs(seconds * 1_000));
 
-type WaitOptions = { intervalMs?: number; pause?: () => Promise<void> } & ({ timeoutMs: number } | { deadline: Date });
+type WaitOptions = { intervalMs?: number; pause?: () => Promise<void> } & (
+  | { timeoutMs: number }
+  | { deadline: Date }
+);
 
 /**
  * Polls until the result is not null. The first argument, usually a `Run`, provides the clock and the abort

@@ -19,9 +19,9 @@ import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import { withObservedTimes } from './kinds/run-times.ts';
 import type { StoredSpec } from './privileged.ts';
 import type { OnServiceRead, ReadChanges } from './read-changes.ts';
-import { createUnchangedCheck } from './unchanged-check.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
+import { createUnchangedCheck } from './unchanged-check.ts';
 
 const jsonObjectSchema = z.record(z.string(), z.unknown());
 const specsSchema = z.object({ Spec: jsonObjectSchema, PreviousSpec: jsonObjectSchema.nullish() });
@@ -153,8 +153,7 @@ export const createReadServices = ({
     describeFullSubnet: (clusterId: string, serviceId: string): string | null => {
       const cluster = deps.clusters.find(clusterId);
       return (
-        (cluster && explainFullSubnet(getAddressUsage(cluster), cluster, serviceId, false)?.text) ??
-        null
+        (cluster && explainFullSubnet(getAddressUsage(cluster), cluster, serviceId, false)?.text) ?? null
       );
     },
     /** Uses the in-memory state. */

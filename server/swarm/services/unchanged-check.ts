@@ -72,7 +72,7 @@ export const createUnchangedCheck = ({
   };
 
   const runChecks = async (clusterId: string, waiters: ReadonlySet<Waiter>): Promise<void> => {
-    for (let count = waiters.size; count > 0; ) {
+    for (let count = waiters.size; count > 0;) {
       await clock.delay(Math.max(intervalMs.min, Math.min(intervalMs.max, count * intervalMs.perService)));
       count = waiters.size;
       if (count > 0) await check(clusterId, new Set(waiters));
@@ -86,7 +86,8 @@ export const createUnchangedCheck = ({
     if (observedSignals.has(signal)) return;
     observedSignals.add(signal);
     signal.addEventListener('abort', () => {
-      for (const clusterId of waitersByCluster.keys()) release(clusterId, (waiter) => waiter.signal === signal);
+      for (const clusterId of waitersByCluster.keys())
+        release(clusterId, (waiter) => waiter.signal === signal);
     });
   };
 

@@ -155,7 +155,12 @@ export const converge = async (
     services.isNodeDown(clusterId, nodeId),
   );
   const { canResume, resumeIfStopped } = createUpdateResumer(run, options);
-  const poller = createServicePoller(services, run, clusterId, serviceId);
+  const poller = createServicePoller(services, run, {
+    clusterId,
+    serviceId,
+    deadline,
+    hasTimeLimits: earlyVerdict !== undefined,
+  });
   let last = null as Verdict | null;
   let skipReason = null as string | null;
   let { firstRead } = options;
@@ -171,7 +176,10 @@ export const converge = async (
     if (options.detach) return read;
     firstRead ??= read;
     detectReplacement ??= createReplacementDetector(firstRead, options);
-    const replacement = detectReplacement(read) ?? findStoppedFailure(firstRead, read, options);
+    const isRenewed = read.stored === last?.read.stored;
+    const replacement = isRenewed
+      ? null
+      : (detectReplacement(read) ?? findStoppedFailure(firstRead, read, options));
     if (replacement) throw replacement;
     last = evaluate(read, canResume(read), services.findHoldWait(clusterId, read.service));
     reportProgress(last, unchanged ? null : getUpdateState(read.service));
