@@ -13,8 +13,8 @@ export type AddressUsage = {
   network: Network;
   capacity: number;
   needed: number;
-  /** The nodes that have an address for their load balancer. */
-  nodeCount: number;
+  /** The nodes that run a task on the network. */
+  nodeIds: ReadonlySet<string>;
   services: ServiceWithTasks[];
 };
 
@@ -87,7 +87,7 @@ export const computeAddressUsage = (
       network,
       capacity: getCapacity(network),
       needed: count + nodeCount,
-      nodeCount,
+      nodeIds: nodes,
       services: [...users],
     };
   });

@@ -22,18 +22,9 @@ import type { SwarmState } from './state.ts';
 const maxServicesInCommand = 10;
 const stackLabel = 'com.docker.stack.namespace';
 
-/** @param fresh newer reads of some services, which replace the cached ones. */
-export const getAddressUsage = (
-  state: SwarmState,
-  { id, nodes }: Cluster,
-  fresh: readonly ServiceWithTasks[] = [],
-): AddressUsage[] => {
-  const freshIds = new Set(fresh.map(({ service }) => service.id));
-  const cached = state
-    .services(id)
-    .filter((service) => !freshIds.has(service.id))
-    .map((service) => ({ service, tasks: state.tasks(id, service.id) }));
-  return computeAddressUsage(state.networks(id) ?? [], [...cached, ...fresh], nodes.size);
+const getAddressUsage = (state: SwarmState, { id, nodes }: Cluster): AddressUsage[] => {
+  const services = state.services(id).map((service) => ({ service, tasks: state.tasks(id, service.id) }));
+  return computeAddressUsage(state.networks(id) ?? [], services, nodes.size);
 };
 
 /** Returns `getAddressUsage`, cached until the cluster's nodes, services, tasks or networks change. */

@@ -8,6 +8,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { combineByCause, type ServiceWarning } from '../../operations/shared-cause.ts';
 import { Failure, invalidInput } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
@@ -22,7 +23,6 @@ import { deadlineSchema, detachSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
 import { predictServiceEffect, type ServiceWrite } from './plan/service-effect.ts';
-import { getSubnetWarnings, type ScaledService } from './plan/subnet-warnings.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
 import { changeServiceWithVersion, confirmChangedServices } from './record-version.ts';
 import type { RolloutGroup } from './rollout/converge.ts';
@@ -86,7 +86,7 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
       const writes: ServiceWrite[] = [];
-      const scaled: ScaledService[] = [];
+      const placementWarnings: ServiceWarning[] = [];
       for (const [id, desiredReplicas] of Object.entries(replicas)) {
         const read = await requireService(deps, clusterId, id, targets);
         const { service } = read;
@@ -108,25 +108,20 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         }));
         assertFitsPin(deps.pins, clusterId, spec, read.stored.spec);
         writes.push({ read, spec });
-        scaled.push({ service, tasks: read.tasks, replicas: desiredReplicas });
-        warnings.push(
-          ...warnOfManyTasks(cluster, service.name, desiredReplicas),
-          ...getPlacementWarnings(
-            deps,
-            clusterId,
-            { dryRun, actor },
-            { desired: null, replicas: desiredReplicas, before: read },
-          ),
-        );
+        warnings.push(...warnOfManyTasks(cluster, service.name, desiredReplicas));
+        const change = { desired: null, replicas: desiredReplicas, before: read };
+        for (const warning of getPlacementWarnings(deps, clusterId, { dryRun, actor }, change))
+          placementWarnings.push({
+            ...warning,
+            ...(targets.length > 1 && { message: `${service.name}: ${warning.message}` }),
+            service: { serviceId: service.id, name: service.name },
+            cause: warning.message,
+          });
       }
       findSuitableManagers(deps.managers, cluster, ['UpdateService']);
       return {
         effect: await predictServiceEffect(deps, cluster, writes, { deadlineSeconds, detach }),
-        warnings: [
-          ...warnings,
-          ...getSubnetWarnings(deps.state, cluster, scaled),
-          ...warnOfMixedEngines(cluster),
-        ],
+        warnings: [...warnings, ...combineByCause(placementWarnings), ...warnOfMixedEngines(cluster)],
       };
     },
     execute: async (run, { clusterId, replicas, deadlineSeconds, detach }) => {

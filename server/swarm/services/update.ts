@@ -43,7 +43,6 @@ import { findIpvsWarnings } from './plan/kernels.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
 import { findPortDeadlock, warnIfAllAtOnce } from './plan/replacement.ts';
 import { predictServiceEffect } from './plan/service-effect.ts';
-import { getUpdateSubnetWarnings } from './plan/subnet-warnings.ts';
 import { findServiceValidationFailure } from './plan/validate-service.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
 import { changesWorkload, findHostAccess, getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
@@ -276,7 +275,6 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
           : []),
         ...warnOfIgnoredPreferences(desired.preferences),
         ...warnOfManyTasks(cluster, service.name, desired.replicas),
-        ...getUpdateSubnetWarnings(deps.state, cluster, read, spec),
         ...warnOfMixedEngines(cluster),
         ...checkSwapSupport(cluster, edit?.spec, edit?.from),
         ...(networkingChange === null ? [] : findIpvsWarnings(deps, clusterId, networking)),

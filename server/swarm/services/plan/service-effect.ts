@@ -18,7 +18,9 @@ import { warnAboutHoldLimits } from '../data/pins/hold-warnings.ts';
 import { type LocalDataDeps, warnAboutServiceData } from '../data/warnings/local-data-warnings.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
+import { countReplicas } from './count-replicas.ts';
 import { type TaskWait, warnAboutShortDeadline } from './short-deadline.ts';
+import { getSubnetWarnings } from './subnet-warnings.ts';
 
 export type SpecChange = {
   /** Null for a new service. */
@@ -30,12 +32,6 @@ export type SpecChange = {
 };
 
 const maxConcurrentReads = 8;
-
-const countReplicas = ({ Mode }: ServiceSpec): number => {
-  const job = Mode?.ReplicatedJob;
-  if (!job) return Mode?.Replicated?.Replicas ?? 1;
-  return Math.min(job.MaxConcurrent ?? 1, job.TotalCompletions ?? Number.POSITIVE_INFINITY);
-};
 
 /** Docker replaces every task if this part of the spec changes, and otherwise only those that no longer fit. */
 const getTaskSettings = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
@@ -157,7 +153,9 @@ export const predictServiceEffect = async (
         revertsBlockedUpdate(read, spec)
       ),
   }));
-  return predictSpecChanges(deps, cluster, changes, await warnAboutServiceData(deps, cluster, changes), wait);
+  const dataWarnings = await warnAboutServiceData(deps, cluster, changes);
+  const effect = await predictSpecChanges(deps, cluster, changes, dataWarnings, wait);
+  return { ...effect, warnings: [...getSubnetWarnings(deps.state, cluster, changes), ...effect.warnings] };
 };
 
 /** Reads the services, and predicts that all of their tasks restart or are removed. */

@@ -1,7 +1,8 @@
 // Warns when a change cannot succeed, because its deadline ends before a new task has stayed up for the monitor period.
+import { formatNames } from '../../../../shared/format-names.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { warnAboutEach } from '../../../operations/task-effect.ts';
+import { getNames, warnAboutEach } from '../../../operations/task-effect.ts';
 import { serviceSubject } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 
@@ -21,6 +22,8 @@ export const warnAboutShortDeadline = (
       monitorSeconds: (spec.UpdateConfig?.Monitor ?? 0) / 1e9,
     }))
     .filter(({ monitorSeconds }) => monitorSeconds >= deadlineSeconds);
+  // Clients show warnings with the same title once.
+  const title = `the deadline is too short for ${formatNames(getNames(services), 3)}`;
   return warnAboutEach(
     services,
     (service) => {
@@ -29,7 +32,7 @@ export const warnAboutShortDeadline = (
         code: 'DEADLINE_TOO_SHORT',
         message: `${service.name} ${detail}, so the change fails even if the service is healthy`,
         target: service.serviceId,
-        title: `the deadline is too short for ${service.name}`,
+        title,
         subjects: [serviceSubject(service, detail)],
         nextSteps: [
           nextStep('Use a deadline that is longer than the monitor period, or shorten that period'),

@@ -1,14 +1,19 @@
-// Applies the checks of `network create` to the networks that a deployment creates. They only warn, because
+// Checks the networks of a deployment: the new ones as `network create` does, and the addresses of all. They only warn, because
 // `docker stack deploy` accepts these files.
 import type { Network } from '../../../../../protocol/results/networks.ts';
 import { isObject } from '../../../../../shared/json.ts';
 import type { NetworkSpec } from '../../../../../shared/service-spec.ts';
 import type { Stack } from '../../../../../stack-file/stack.ts';
+import { defaultSubnetSize } from '../../../../hosts/preflight/address-pool.ts';
 import { mtuOption } from '../../../../hosts/preflight/overlay-mtu.ts';
 import type { Warning } from '../../../../operations/operation.ts';
+import type { Cluster } from '../../../../swarm/clusters/cluster.ts';
 import { checkNewNetwork, describeSubnetOverlaps } from '../../../../swarm/networks/check-network.ts';
+import { getSubnetWarnings, toPlannedNetwork } from '../../../../swarm/services/plan/subnet-warnings.ts';
+import { indexByName } from '../by-name.ts';
+import type { StackState } from '../stack-state.ts';
 import type { StacksDeps } from './checks.ts';
-import { withLocation } from './step.ts';
+import { isServiceStep, type StackStep, withLocation } from './step.ts';
 
 const listSubnets = ({ IPAM }: NetworkSpec): string[] =>
   (IPAM?.Config ?? []).flatMap(({ Subnet }) => Subnet ?? []);
@@ -51,4 +56,30 @@ export const warnOfNewNetworks = (
       return { code, message: withLocation(place, `${name}: ${text}`), target: null };
     });
   });
+};
+
+/** @param current has the networks that the caller may use. */
+export const warnOfFullSubnets = (
+  { state }: Pick<StacksDeps, 'state'>,
+  cluster: Cluster,
+  stack: Stack,
+  steps: readonly StackStep[],
+  current: StackState,
+): Warning[] => {
+  const [deployed, existing] = [indexByName(current.services), indexByName(current.networks)];
+  const changes = steps
+    .filter((step) => isServiceStep(step) && step.does !== 'KEEP')
+    .map(({ name, write }) => ({ current: deployed.get(name) ?? null, spec: write?.spec ?? null }));
+  // The size of a subnet from another IPAM driver is unknown.
+  const created = stack.networks
+    .filter(({ name, spec }) => !existing.has(name) && spec.Driver === 'overlay')
+    .filter(({ spec }: { spec: NetworkSpec }) => (spec.IPAM?.Driver || 'default') === 'default')
+    .map(({ name, spec }) =>
+      toPlannedNetwork(name, listSubnets(spec), cluster.swarm?.subnetSize || defaultSubnetSize),
+    );
+  return getSubnetWarnings(state, cluster, changes, [
+    ...created,
+    ...current.networks.filter(({ ingress }) => !ingress),
+    ...(state.networks(cluster.id) ?? []).filter(({ ingress }) => ingress),
+  ]);
 };

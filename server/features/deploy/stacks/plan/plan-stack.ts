@@ -3,6 +3,7 @@
 import { carryOverPin } from '../../../../../shared/service-pins.ts';
 import type { Stack } from '../../../../../stack-file/stack.ts';
 import type { Warning } from '../../../../operations/operation.ts';
+import { combineByCause, type ServiceWarning } from '../../../../operations/shared-cause.ts';
 import { Failure } from '../../../../platform/failure.ts';
 import { mapInSlices } from '../../../../platform/time-slices.ts';
 import type { Approval } from '../../../../swarm/approvals/approval.ts';
@@ -44,7 +45,7 @@ import {
   withVersions,
 } from './file-versions.ts';
 import { findForeignNameProblems, listSharedNetworks, warnOfSharedNames } from './network-names.ts';
-import { warnOfNewNetworks } from './network-warnings.ts';
+import { warnOfFullSubnets, warnOfNewNetworks } from './network-warnings.ts';
 import { getOutsideAccess } from './outside-access.ts';
 import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
@@ -162,6 +163,7 @@ export const planStack = async (
     existing: clusterObjects.networks,
     isLimited: stackScope !== null,
   });
+  const unsent: ServiceWarning[] = [];
   await mapInSlices(stack.services, async (service) => {
     const planned = serviceSteps.get(service.name);
     if (!planned?.write) return;
@@ -174,8 +176,14 @@ export const planStack = async (
     // An unchanged service that the caller may not write must not fail the deployment.
     if (denial && (planned.reason === 'RENEW_CREDENTIALS' || planned.reason === 'RESUME_UPDATE')) {
       Object.assign(planned, { does: 'KEEP', reason: null, write: null, restarts: 0, stops: 0 });
-      const message = `${service.name} is unchanged and is not sent again, so it keeps its registry credentials and update state: ${denial.message}`;
-      warnings.push({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: planned.id });
+      const cause = `is unchanged and is not sent again, so it keeps its registry credentials and update state: ${denial.message}`;
+      unsent.push({
+        code: 'SERVICES_KEEP_CREDENTIALS',
+        message: `${service.name} ${cause}`,
+        target: planned.id,
+        service: { serviceId: planned.id, name: service.name },
+        cause: `the service ${cause}`,
+      });
     }
     if (planned.does === 'KEEP') return;
     const pinned = { ...service, spec: carryOverPin(planned.write.spec, service.spec) };
@@ -220,6 +228,10 @@ export const planStack = async (
     );
     if (pendingReason) planned.waits = pendingReason;
   });
+  warnings.push(
+    ...combineByCause(unsent),
+    ...warnOfFullSubnets(deps, requireCluster(deps.clusters, clusterId), stack, steps, current),
+  );
   // After the update, a service's current spec becomes its previous spec.
   const updated = new Set(steps.filter(({ write }) => write).map(({ id }) => id));
   const afterwards = remaining.map((service) =>

@@ -3,6 +3,7 @@
 import { toSingleLine } from '../../../../../shared/printable.ts';
 import type { Actor } from '../../../../audit/actor.ts';
 import type { Warning } from '../../../../operations/operation.ts';
+import { combineByCause, type ServiceWarning } from '../../../../operations/shared-cause.ts';
 import { Failure, remedy } from '../../../../platform/failure.ts';
 import { nextStep, repeatStep } from '../../../../platform/next-step.ts';
 import type { StacksDeps } from './checks.ts';
@@ -48,8 +49,14 @@ export const findPlanRefusal = (
 };
 
 export const warnOfWaitingTasks = (steps: readonly StepSummary[]): Warning[] =>
-  steps.flatMap(({ name, place, waits }) =>
-    waits ? [{ code: 'NO_NODE_FITS', message: withLocation(place, `${name}: ${waits}`), target: null }] : [],
+  combineByCause(
+    steps.flatMap(({ id, name, place, waits }): ServiceWarning[] => {
+      if (!waits) return [];
+      const message = withLocation(place, `${name}: ${waits}`);
+      return [
+        { code: 'NO_NODE_FITS', message, target: null, service: { serviceId: id, name }, cause: waits },
+      ];
+    }),
   );
 
 export const listPlanWarnings = ({ steps, warnings }: StackPlan): Warning[] => [
