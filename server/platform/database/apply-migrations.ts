@@ -21,6 +21,8 @@ export type ApplyMigrationsOptions = {
   readonly file: string;
   /** Path of the folder with `<UTC stamp>_<name>/migration.sql`. */
   readonly folder: string;
+  /** Stops before the migration of this name, which gives the tables of an older version. */
+  readonly before?: string | undefined;
   /** Called before it updates a database that holds data, which takes minutes for a large one. */
   readonly onUpdate?: (backup: string) => void;
 };
@@ -43,9 +45,10 @@ export type MigrationReport = { readonly applied: readonly string[]; readonly ba
 export const applyMigrations = async ({
   file,
   folder,
+  before,
   onUpdate = () => undefined,
 }: ApplyMigrationsOptions): Promise<MigrationReport> => {
-  const migrations = readMigrations(folder);
+  const migrations = readMigrations(folder).filter(({ name }) => before === undefined || name < before);
   createFolder(dirname(file));
   const lock = lockFile(file);
   try {

@@ -8,6 +8,7 @@ import { BackupError } from './backup-error.ts';
 import { databaseFileName, sealedFolderName } from './data-folder.ts';
 
 /**
+ * The copy has the same migrations as the original, so that a new version can back up before it migrates.
  * @param session must be in a transaction with a consistent snapshot.
  * @param folder an empty folder, where `skep.db` and `sealed/` are written.
  */
@@ -18,13 +19,9 @@ export const writeSqliteFolder = async (
 ): Promise<void> => {
   const { copyToSqlite } = await import('../../../platform/database/postgres/copy.ts');
   const { findPendingPostgresMigrations } = await import('../../../platform/database/postgres/migrations.ts');
-  if ((await findPendingPostgresMigrations(session, migrations)).length > 0)
-    throw new BackupError(
-      'cannot',
-      'PostgreSQL has the tables of an older version; start this version’s server first',
-    );
+  const [firstPending] = await findPendingPostgresMigrations(session, migrations);
   const file = join(folder, databaseFileName);
-  await applyMigrations({ file, folder: migrations });
+  await applyMigrations({ file, folder: migrations, before: firstPending?.name });
   await copyToSqlite(session.query, file);
   const { rows } = await session.query('SELECT "file" FROM "SealedFile"');
   if (rows.length > 0) mkdirSync(join(folder, sealedFolderName), { mode: 0o700 });

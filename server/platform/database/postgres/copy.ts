@@ -1,4 +1,4 @@
-// Copies all rows between PostgreSQL and an SQLite file, both with the tables of this version.
+// Copies all rows between PostgreSQL and an SQLite file, both with the same tables.
 import { AUDIT_TRIGGERS } from '../audit-triggers.ts';
 import { openSqlite, type Sqlite, type SqliteValue } from '../open-sqlite.ts';
 import { type QueryFunction, replaceNul } from './connect.ts';
