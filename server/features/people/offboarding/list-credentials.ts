@@ -29,7 +29,7 @@ export const listKeys = (deps: OffboardingDeps, { caller, creators }: AccessSear
       return {
         ...item,
         detail: `${detail}, and you are using it`,
-        nextStep: nextStep('Create another key for yourself, then revoke this one', skep.revokeKey(id)),
+        nextStep: nextStep('Sign in with your own account, then revoke this key', skep.revokeKey(id)),
       };
     return {
       ...item,

@@ -40,7 +40,9 @@ const warnOnLoss = <Input, Plan>(
         const loss = operation.parentId ? null : findLoss(operation.plan as Plan, operation);
         const holder = loss && findHolderById(deps, loss.holderId);
         if (!holder) return {};
-        const items = await listRemainingAccess(deps, holder, operation.actor);
+        const remaining = await listRemainingAccess(deps, holder, operation.actor);
+        // To replace a key, its user creates a successor with it, and then revokes it with that successor.
+        const items = remaining.filter(({ id }) => holder.kind !== 'API_KEY' || id !== operation.actor.id);
         const step =
           loss.command && holder.id !== operation.actor.id
             ? nextStep(

@@ -213,6 +213,18 @@ it('never locks the caller out', async () => {
   expect([await isAccepted(server, parent), await isAccepted(server, own)]).toEqual([false, true]);
 });
 
+it('does not warn about the key in use when it revokes the key that created it', async () => {
+  const old = await createKey(server, perform, 'old');
+  const successor = await createKey(server, old.perform, 'successor');
+  expect(await successor.perform('revokeApiKey', { id: old.id, dryRun: true })).toMatchObject({
+    warnings: [],
+  });
+  await createKey(server, old.perform, 'forgotten');
+  const { warnings } = await successor.perform('revokeApiKey', { id: old.id });
+  expect(JSON.stringify(warnings)).toContain('forgotten');
+  expect(JSON.stringify(warnings)).not.toContain('successor');
+});
+
 it('fails in part if the caller may not see or revoke something, and names nothing hidden', async () => {
   const dana = await signInAsOwner(server, 'dana');
   const secretOwner = await createKey(server, dana, 'secret-owner');
