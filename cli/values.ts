@@ -148,8 +148,8 @@ export const readDocument = (path: string): string => {
 };
 
 /** Like `readKey`, but prompts for the key on a terminal. */
-export const readOrPromptKey = async (path: string, question: string): Promise<string> => {
-  if (path !== '-' || !isatty(0)) return readKey(path);
+export const readOrPromptKey = async (path: string, question: string, what?: string): Promise<string> => {
+  if (path !== '-' || !isatty(0)) return readKey(path, what);
   const { promptSecret } = await import('./prompt-secret.ts');
   return (await promptSecret(question)).trim();
 };

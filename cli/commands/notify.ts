@@ -77,7 +77,7 @@ const readChannelInput = async (session: Session, options: ChannelOptions) => {
   if ([urlFile, passwordFile, tokenFile].filter((path) => path === '-').length > 1)
     throw usageError('Only one secret can come from standard input.', 'Put the others into files');
   return {
-    url: urlFile === undefined ? undefined : readUrl(urlFile),
+    url: urlFile === undefined ? undefined : await readUrl(urlFile),
     password:
       passwordFile === undefined ? undefined : await readOrPromptPassword(passwordFile, 'Password: ', false),
     token: tokenFile === undefined ? undefined : readKey(tokenFile, 'token'),

@@ -8,21 +8,21 @@ import { capitalize, formatTimeFor } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
-import { parseDuration, readKey } from '../values.ts';
+import { parseDuration, readOrPromptKey } from '../values.ts';
 
 type ResolveReceiver = (session: Session, ref: string) => Promise<{ id: string; name: string }>;
 
 export const addOutputOption = (command: Command): Command =>
   command.option('-o, --output <file>', 'write the secret to a new file that only you can read');
 
-export const readUrl = (path: string): string => {
+export const readUrl = async (path: string): Promise<string> => {
   // The error does not repeat the URL, which may contain a secret, because error output may be logged.
   if (/^\w+:\/\//.test(path))
     throw usageError(
       '--url-file takes a file, not a URL. Other users of this machine can see URLs in arguments.',
       'Save the URL in a file that only you can read, or pipe it: --url-file -',
     );
-  return readKey(path, 'URL');
+  return readOrPromptKey(path, 'URL (not shown as you paste it): ', 'URL');
 };
 
 export const addRotateSecret = (

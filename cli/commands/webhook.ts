@@ -127,7 +127,7 @@ export const addWebhook = (runtime: CliRuntime, program: Command): void => {
       if (!alarms?.length && !changes?.length)
         throw usageError('--alarm or --change is required.', 'Example: --alarm node-down,quorum-lost');
       checkSecretOutput(session, options.output);
-      const url = readUrl(urlFile);
+      const url = await readUrl(urlFile);
       const clusters = await resolveClusterIds(session, options.forCluster);
       const input = { name, url, alarms, changes, clusters };
       const result = await performAction(session, CreateWebhookDocument, input, options, { secret: true });
@@ -167,7 +167,7 @@ export const addWebhook = (runtime: CliRuntime, program: Command): void => {
         alarms,
         changes: options.change,
         allClusters,
-        url: urlFile === undefined ? undefined : readUrl(urlFile),
+        url: urlFile === undefined ? undefined : await readUrl(urlFile),
         enabled: enable || (disable ? false : undefined),
         clusters: await resolveClusterIds(session, options.forCluster),
       };
