@@ -22,7 +22,7 @@ const buildInputs = [
   'web/src',
   'web/vite.config.ts',
   'packages/install',
-  'packages/systemd/skep-agent.service',
+  'packages/systemd',
   'prisma/schema.prisma',
   'prisma/migrations',
   'scripts',

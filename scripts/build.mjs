@@ -24,6 +24,8 @@ writeFilesAtomically([
   { path: 'dist/install-agent.sh', contents: readFileSync('packages/install/agent.sh') },
   { path: 'dist/install-node.sh', contents: readFileSync('packages/install/node.sh') },
   { path: 'dist/skep-agent.service', contents: readFileSync('packages/systemd/skep-agent.service') },
+  // `skep-server install` writes this file.
+  { path: 'dist/skep-server.service', contents: readFileSync('packages/systemd/skep-server.service') },
 ]);
 await buildWeb();
 await buildClient();

@@ -184,6 +184,7 @@ export const createApp = async ({
     ...core,
     ...access,
     operations,
+    backups: features.backups,
     backupHistory: features.backupHistory,
     consoleUrl,
     pin,

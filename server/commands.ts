@@ -1,170 +1,26 @@
 // The subcommands of `skep-server`: their options, help, output and exit codes.
 
 import { randomBytes } from 'node:crypto';
-import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
 import { getErrorMessage } from '../shared/error-message.ts';
 import { sh } from '../shared/shell-quote.ts';
 import { sendLocalRequest } from './api/local-requests.ts';
+import { type BackupOptions, runBackup, runMove, runRestore } from './backup-commands.ts';
 import { BackupError } from './features/admin/backup/backup-error.ts';
-import { createBackup } from './features/admin/backup/create-backup.ts';
-import { formatManifest } from './features/admin/backup/format-manifest.ts';
-import { formatNextSteps, formatRevocations } from './features/admin/backup/format-next-steps.ts';
-import type { BackupReport } from './features/admin/backup/history.ts';
-import type { Manifest } from './features/admin/backup/manifest.ts';
-import { moveToPostgres, moveToSqlite } from './features/admin/backup/move.ts';
-import { recipientListSchema } from './features/admin/backup/recipients.ts';
-import { restoreBackup } from './features/admin/backup/restore.ts';
-import { verifyBackup } from './features/admin/backup/verify.ts';
-import { assertExistingKeyMatches } from './features/admin/startup/check-key.ts';
 import { prepareFreshStart } from './features/admin/startup/fresh-start.ts';
+import { addInstallAction } from './install/command.ts';
+import { systemdDataFolder } from './install/paths.ts';
 import { validateAddress } from './platform/database/postgres/addresses.ts';
 import { armFailpoints } from './platform/failpoints.ts';
+import { print, printToStderr } from './platform/print.ts';
 import { verifyAudit, usage as verifyAuditHelp } from './verify-audit.ts';
-import { version } from './version.ts';
+import { minNodeMajor, version } from './version.ts';
 import type { DataOptions } from './wiring/exclusive-database.ts';
 
 const linkResponseSchema = z.object({ link: z.string() });
-
-const printToStderr = (text: string): void => void process.stderr.write(`${text}\n`);
-const print = (text: string): void => void process.stdout.write(`${text}\n`);
-
-const warnAboutAuditLog = ({ auditFault }: Pick<Manifest, 'auditFault'>): void => {
-  if (auditFault !== undefined) printToStderr(`warning: the audit log failed its check: ${auditFault}`);
-};
-
-/** A server that lost its data starts empty, and its first scheduled backup is then the newest in the folder. */
-const noteEmptyBackup = ({ records }: Manifest): void => {
-  if (records.Host === 0)
-    printToStderr(
-      'note: this backup has no hosts; if the server had already lost its data, use an older one',
-    );
-};
-
-const recordTimeoutMs = 10_000;
-const recordResponseSchema = z.object({ recipients: z.array(z.string()) });
-
-type BackupOptions = {
-  data: string;
-  database?: string;
-  to?: string;
-  verify?: string;
-  force?: boolean;
-  recipient?: string;
-  identity?: string;
-  /** The server started this process, and reads the result from its standard output. */
-  scheduled?: boolean;
-};
-
-const backup = async (options: BackupOptions, command: Command, migrations: string): Promise<void> => {
-  if (options.verify !== undefined) {
-    const manifest = await verifyBackup(options.verify, { migrations, identity: options.identity });
-    warnAboutAuditLog(manifest);
-    noteEmptyBackup(manifest);
-    return print(`${options.verify} is a valid backup:\n${formatManifest(manifest)}`);
-  }
-  if (options.to === undefined) return command.error('error: use --to FILE, --to FOLDER or --to -');
-  const toStdout = options.to === '-';
-  if (toStdout && process.stdout.isTTY)
-    command.error('error: --to - writes the backup to standard output; redirect that to a file or program');
-  const recipients = recipientListSchema.safeParse(options.recipient ?? '');
-  if (!recipients.success) return command.error(`error: --recipient: ${recipients.error.issues[0]?.message}`);
-  const data = resolve(options.data);
-  const { manifest, file, skippedFiles } = await createBackup({
-    data,
-    postgres: options.database ?? null,
-    to: toStdout ? process.stdout : options.to,
-    force: options.force ?? false,
-    recipients: recipients.data,
-    migrations,
-    version,
-    now: new Date(),
-  });
-  const report: BackupReport = {
-    file: file && resolve(file),
-    isEncrypted: recipients.data.length > 0,
-    auditFault: manifest.auditFault ?? null,
-  };
-  if (options.scheduled) return print(JSON.stringify(report));
-  // Standard output may be the backup itself.
-  (toStdout ? printToStderr : print)(
-    `${file ?? 'The backup'} is saved and verified${toStdout ? ' while it was written' : ''}:\n${formatManifest(manifest)}`,
-  );
-  for (const name of skippedFiles)
-    printToStderr(`note: ${name} in the data folder is not from Skep, so the backup does not contain it`);
-  warnAboutAuditLog(manifest);
-  const response = await sendLocalRequest(
-    data,
-    'record-backup',
-    report,
-    AbortSignal.timeout(recordTimeoutMs),
-  ).catch(() =>
-    printToStderr('note: no running server recorded this backup, so skep problems does not know of it'),
-  );
-  const serverRecipients = recordResponseSchema.safeParse(response).data?.recipients.join(',');
-  if (serverRecipients && !report.isEncrypted)
-    printToStderr(
-      sh`note: this backup is not encrypted; to encrypt it as the server does, add --recipient ${serverRecipients}`,
-    );
-};
-
-const restore = async (
-  { from, to, force = false, identity }: { from: string; to: string; force?: boolean; identity?: string },
-  migrations: string,
-): Promise<void> => {
-  const data = resolve(to);
-  const { manifest, previousContentDir, maySuspendEnrolments, pendingRevocations } = await restoreBackup({
-    from,
-    data,
-    force,
-    migrations,
-    identity,
-  });
-  if (manifest === null)
-    return print(
-      `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.\n${formatRevocations(data, pendingRevocations).join('\n')}\nIf install commands are suspended once the server runs, check them with skep enrolment ls, then run: skep enrolment confirm --all`,
-    );
-  print(`${data} is restored:\n${formatManifest(manifest)}`);
-  warnAboutAuditLog(manifest);
-  noteEmptyBackup(manifest);
-  if (previousContentDir !== null) print(`The previous files are in ${previousContentDir}.`);
-  if (process.getuid?.() === 0 && statSync(data).uid === 0)
-    print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
-  print(formatNextSteps(data, pendingRevocations, maySuspendEnrolments));
-};
-
-const move = async (
-  { to, from, data: folder, force = false }: { to?: string; from?: string; data: string; force?: boolean },
-  command: Command,
-  migrations: string,
-): Promise<void> => {
-  const url = to ?? from;
-  if (url === undefined)
-    return command.error('error: use --to or --from, with the address of a PostgreSQL database');
-  const problem = validateAddress(url);
-  if (problem !== null) command.error(`error: ${problem}`);
-  const data = resolve(folder);
-  await assertExistingKeyMatches(data, from ?? null);
-  const { head, records, auditFault } = await (to === undefined ? moveToSqlite : moveToPostgres)({
-    data,
-    url,
-    migrations,
-    force,
-  });
-  const rows = Object.values(records).reduce((sum, count) => sum + count, 0);
-  const auditResult = ` The audit log is valid on both sides, up to record ${head?.seq ?? 0}.`;
-  print(`Moved ${rows} rows.${auditFault === undefined ? auditResult : ''}`);
-  warnAboutAuditLog({ auditFault });
-  print(
-    to === undefined
-      ? `Next: remove SKEP_DATABASE from the settings and start the server on ${data}.`
-      : 'Next: set SKEP_DATABASE to this address and start the server.',
-  );
-};
-
-const systemdDataFolder = '/var/lib/skep';
 
 /** Hints print these commands without `--data`, and a shell lacks the SKEP_DATA_DIR that the systemd unit sets. */
 const findServerFolder = (data: string, command: Command): string =>
@@ -251,6 +107,20 @@ export const createProgram = (migrations: string): Command => {
     ['SKEP_DATA_DIR=/var/lib/skep skep-server start'],
     { 0: 'stopped by SIGTERM or SIGINT', 2: 'it could not start; the message says why' },
   );
+  addInstallAction(
+    addCommand(
+      'install',
+      'set up or upgrade the server under systemd',
+      'Writes the settings and the systemd unit, schedules daily backups, starts the server, and invites its owner. Run it as root. Run it again after an upgrade: it then makes a backup first, keeps the files that you edited and the options that you leave out, and restarts the server.',
+      [
+        'skep-server install --url https://skep.example.org:4000 --owner alice',
+        'skep-server install --url https://skep.example.org --owner alice --behind-proxy',
+        'skep-server install --cert fullchain.pem --key privkey.pem',
+        'skep-server install',
+      ],
+    ),
+    { migrations, version, minNodeMajor },
+  );
   addCommand(
     'backup',
     'create or check a backup',
@@ -279,7 +149,7 @@ export const createProgram = (migrations: string): Command => {
     .option(...identityOption)
     .option('--force', 'replace the file if it exists')
     .addOption(new Option('--scheduled').hideHelp())
-    .action((options: BackupOptions, command: Command) => backup(options, command, migrations));
+    .action((options: BackupOptions, command: Command) => runBackup(options, command, migrations));
   addCommand(
     'restore',
     'restore a backup',
@@ -291,7 +161,7 @@ export const createProgram = (migrations: string): Command => {
     .option(...identityOption)
     .addOption(dataFolderOption('--to <folder>', 'the data folder; stop its server first'))
     .option('--force', 'move the folder’s content to before-restore-… in it; nothing is deleted')
-    .action((options) => restore(options, migrations));
+    .action((options) => runRestore(options, migrations));
   addCommand(
     'move',
     'move the data to PostgreSQL, or back to SQLite',
@@ -303,7 +173,7 @@ export const createProgram = (migrations: string): Command => {
     .addOption(new Option('--from <address>', 'from this PostgreSQL database to SQLite').conflicts('to'))
     .option('--force', 'move the data although its audit log fails the check')
     .addOption(dataFolderOption())
-    .action((options, command: Command) => move(options, command, migrations));
+    .action((options, command: Command) => runMove(options, command, migrations));
   /** Adds the options that locate the data of a stopped server, and prints what `run` returns. */
   const addDataAction = (command: Command, run: (options: DataOptions) => Promise<string>): Command =>
     command

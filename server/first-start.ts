@@ -1,17 +1,23 @@
-// Gives the operator access: the first key of a new database, sign-in links and password resets.
+// Gives the operator access: the first key or owner of a new database, sign-in links and password resets.
 
 import * as z from 'zod';
 import { fullAccessNotice } from '../shared/allow-presets.ts';
 import { quoteForShell, sh } from '../shared/shell-quote.ts';
+import type { Accounts } from './access/accounts.ts';
 import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
+import { includesOwner } from './access/grants.ts';
+import { formatInvitationLink } from './access/invitations.ts';
+import type { Principals } from './access/principals.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
 import { systemActor } from './audit/actor.ts';
 import type { AuditDeps } from './audit/deps.ts';
 import type { Config } from './config/config.ts';
 import { type BackupHistory, backupReportSchema } from './features/admin/backup/history.ts';
+import type { BackupSchedule } from './features/admin/backup/schedule.ts';
+import type { BackupStatusResponse, OwnerResponse } from './install/local-responses.ts';
 import type { MutationRequest } from './operations/mutation.ts';
-import type { Operations } from './operations/operations.ts';
+import type { OperationResponse, Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';
 
@@ -27,7 +33,10 @@ export type FirstStart = {
 };
 
 type Deps = Pick<AuditDeps, 'events' | 'audit' | 'clock' | 'log'> & {
-  config: Pick<Config, 'backupRecipient' | 'dataDir' | 'sessionHours'>;
+  config: Pick<Config, 'backupRecipient' | 'dataDir' | 'firstKey' | 'sessionHours'>;
+  accounts: Accounts;
+  principals: Principals;
+  backups: BackupSchedule;
   apiKeys: ApiKeys;
   tickets: Tickets;
   operations: Operations;
@@ -58,8 +67,11 @@ const createSignInLink = ({ tickets, consoleUrl }: Deps, keyId: string, lifetime
   `${consoleUrl}/#ticket=${tickets.create(keyId, lifetimeMs).ticket}`;
 
 const ensureFirstKey = async (deps: Deps): Promise<void> => {
-  const { apiKeys, consoleUrl, pin, showFirstStart } = deps;
-  if (apiKeys.list().length > 0) return;
+  const { apiKeys, accounts, config, consoleUrl, pin, showFirstStart, log } = deps;
+  // A server that began with an invited owner has an account, and may never get a key.
+  if (apiKeys.list().length > 0 || accounts.list().length > 0) return;
+  if (config.firstKey === 'no')
+    return log.info({}, 'there is no owner yet; to invite one, run: skep-server install --owner NAME');
   const { key, secret } = await apiKeys.create(newKeyId(), firstKey);
   const link = createSignInLink(deps, key.id, firstLinkLifetimeMs);
   showFirstStart({ console: consoleUrl, key: secret, link, pin });
@@ -82,21 +94,53 @@ const createOwnerLink = async (deps: Deps): Promise<{ link: string }> => {
 const setPasswordSchema = z.object({ account: z.string(), password: z.string() });
 const removeSecondFactorSchema = setPasswordSchema.pick({ account: true });
 
-/** The audit log shows the reset as an operation of the server itself. */
-const resetCredential = async (
+/** The audit log shows the change as an operation of the server itself. */
+const changeAccount = async (
   { operations }: Deps,
   { mutation, input }: MutationRequest,
-): Promise<object> => {
+): Promise<OperationResponse> => {
   const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
-  const { operation } = await operations.perform(requester, mutation, input);
-  const { state, failure, targets } = operation;
+  const response = await operations.perform(requester, mutation, input);
+  const { state, failure } = response.operation;
   if (state !== 'SUCCEEDED')
     throw new Failure(
       failure?.code ?? 'INTERNAL',
       failure?.message ?? `the account was not changed: ${state}`,
       failure?.hint ?? undefined,
     );
-  return { account: targets[0]?.name };
+  return response;
+};
+
+const resetCredential = async (deps: Deps, request: MutationRequest): Promise<object> => ({
+  account: (await changeAccount(deps, request)).operation.targets[0]?.name,
+});
+
+const ensureOwnerSchema = z.object({ name: z.string().optional() });
+const invitationSchema = z.object({ invitation: z.string(), expiresAt: z.date() });
+
+/** Invites an owner unless one exists. An earlier invitation ends, also one under a mistyped name. */
+const ensureOwner = async (
+  deps: Deps,
+  { name }: z.infer<typeof ensureOwnerSchema>,
+): Promise<OwnerResponse> => {
+  const { accounts, consoleUrl, pin } = deps;
+  const response = { consoleUrl, pin, hasOwner: deps.principals.hasOwner(), invitation: null };
+  if (response.hasOwner || name === undefined) return response;
+  const { secret } = await changeAccount(deps, { mutation: 'inviteAccount', input: { name, role: 'owner' } });
+  for (const account of accounts.list()) {
+    const isUnused = account.createdById === systemActor.id && !account.hasPassword;
+    if (isUnused && includesOwner(account.grants) && account.name !== name)
+      await changeAccount(deps, { mutation: 'deleteAccount', input: { account: account.id } });
+  }
+  const { invitation, expiresAt } = invitationSchema.parse(secret);
+  const link = formatInvitationLink(consoleUrl, invitation);
+  return { ...response, invitation: { link, expiresAt: expiresAt.toISOString() } };
+};
+
+const waitForScheduledBackup = async ({ backups }: Deps): Promise<BackupStatusResponse> => {
+  await backups.firstRun;
+  const failure = backups.isDue() ? backups.getStatus().failure : null;
+  return { folder: backups.folder, failure: failure?.message ?? null };
 };
 
 /**
@@ -111,6 +155,8 @@ export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
       resetCredential(deps, { mutation: 'setPassword', input: setPasswordSchema.parse(body) }),
     'remove-second-factor': (body: unknown) =>
       resetCredential(deps, { mutation: 'removeSecondFactor', input: removeSecondFactorSchema.parse(body) }),
+    'ensure-owner': (body: unknown) => ensureOwner(deps, ensureOwnerSchema.parse(body)),
+    'wait-for-backup': () => waitForScheduledBackup(deps),
     'record-backup': async (body: unknown) => {
       await deps.backupHistory.recordSuccess(backupReportSchema.parse(body));
       return { recipients: deps.config.backupRecipient ?? [] };

@@ -2,3 +2,6 @@
 import manifest from '../package.json' with { type: 'json' };
 
 export const version: string = manifest.version;
+
+/** The oldest major version of Node on which the server runs. */
+export const minNodeMajor: number = Number.parseInt(manifest.engines.node.replace('>=', ''), 10);

@@ -100,7 +100,10 @@ const inRealTime = [
   'agent/observe/watch.ts',
   'server/api/certificate.ts',
   'server/swarm/clusters/managers/query-manager.ts',
+  'server/backup-commands.ts',
   'server/commands.ts',
+  'server/install/install.ts',
+  'server/install/wait-until-ready.ts',
   'server/main.ts',
   'server/features/storage/move/check-source.ts',
   'server/api/live/slow-readers.ts',
@@ -181,6 +184,7 @@ const layers = [
   ...slices.map((slice) => `${slice}/schema`),
   'api',
   'wiring',
+  'install',
   'top',
 ];
 const layerOf = (path: string): string => `${sliceOf(path) ?? 'top'}${isSchema(path) ? '/schema' : ''}`;

@@ -19,6 +19,9 @@ const lifetimeMs = 72 * 3_600_000;
 
 const digest = (text: string): string => hash('sha256', text);
 
+export const formatInvitationLink = (consoleUrl: string, invitation: string): string =>
+  `${consoleUrl}/#invitation=${invitation}`;
+
 const invalidInvitation = (message: string): Failure =>
   new Failure('INVITATION_INVALID', message, 'ask an admin for a new link');
 

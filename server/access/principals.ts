@@ -58,6 +58,8 @@ export type Principals = PrincipalStore & {
   mayUseFormerObjects(actor: Actor, place: Place): boolean;
   /** The server itself counts as an owner, because its local commands need access to the data folder. */
   isOwner(actor: Actor): boolean;
+  /** Whether any key, account or OpenID group gives lasting access as an owner. */
+  hasOwner(): boolean;
   /** Returns the hint for a refusal that says how the actor gets these permissions. */
   getPermissionHint(actor: Actor, permissions: readonly string[], place: Place | 'anywhere'): string;
   /** Returns the hint for a refusal of something that an owner can do. */
@@ -162,6 +164,7 @@ export const createPrincipals = ({
     mayUseFormerObjects: (actor, place) =>
       getGrants(actor).some((grant) => grant.mayUseFormerObjects && coversPlace(grant, place)),
     isOwner: (actor) => includesOwner(getValidGrants(actor)),
+    hasOwner,
     getPermissionHint: (actor, permissions, place) => {
       const principal = findValidPrincipal(actor);
       if (!principal) return 'your access has ended; sign in again, or use another key';

@@ -139,6 +139,8 @@ const environment = z.object({
   SKEP_CONSOLE_URL: z
     .url({ protocol: /^https?$/, error: 'use an address such as https://skep.example.org:4000' })
     .optional(),
+  /** `no`: the first start prints no admin key. `skep-server install` sets it, and invites an owner instead. */
+  SKEP_FIRST_KEY: z.enum(['yes', 'no']).default('yes'),
   /** Session length in hours. */
   SKEP_SESSION_HOURS: z.coerce.number().min(0.01).max(720).default(12),
   /** `true`: an account with a password can do nothing until it has a [second factor](../server/users.md#add-two-factor-authentication). */

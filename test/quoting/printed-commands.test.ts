@@ -22,6 +22,9 @@ const exceptions = [
   'server/commands.ts: args[0]',
   // This is an environment variable that no shell reads.
   'agent/streams/terminate-program.ts: id',
+  // These are arguments in a systemd unit, which has its own quoting.
+  "server/install/drop-in.ts: files[name].replaceAll('%', '%%')",
+  'server/install/drop-in.ts: certificateCopies[name]',
   // This describes a running process.
   "web/src/shell/shell-sidebar.tsx: getShellCommand(opened).join(' ')",
 ];

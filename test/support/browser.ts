@@ -24,9 +24,9 @@ if (browserSkipReason !== null && process.env.CI === 'true')
  * The flags are for running as root in a container, where Chromium has no sandbox and /dev/shm may be too
  * small for a page.
  */
-export const openBrowser = (): Promise<Browser> => {
+export const openBrowser = (flags: readonly string[] = []): Promise<Browser> => {
   if (!executablePath) throw new Error(browserSkipReason ?? 'no browser');
-  return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-dev-shm-usage'] });
+  return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-dev-shm-usage', ...flags] });
 };
 
 /** The console is served at the root of the server's URL. */

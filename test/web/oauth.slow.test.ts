@@ -12,6 +12,7 @@ import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations, openBrowser, openBrowserSession } from '../support/browser.ts';
 import { checkConsoleExamples } from '../support/console-examples.ts';
 import { generateCode, password } from '../support/credentials.ts';
+import { readShellBlocks } from '../support/doc-commands.ts';
 import { withReplacements } from '../support/manual-shell.ts';
 import { clientSecret, writeOidcSettings } from '../support/oidc-fixture.ts';
 import { startProvider } from '../support/oidc-provider.ts';
@@ -305,5 +306,26 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
     await other.getByLabel('Name').fill('bob');
     await click(other, 'Enter');
     await drainAndActivate(other, 'bob');
+  });
+
+  it('replaces the first admin key with an account, and gets no advice about that account', async () => {
+    const skep = createCliRunner(system.dir, { SSH_CONNECTION: '10.0.0.2 50000 10.0.0.1 22' });
+    const input = system.server.adminKey;
+    await skep(`context create main --server ${serverUrl} --pin ${certificateFile}`, { input });
+    const [invite, login, revoke] = readShellBlocks('docs/start/install.md', '## Replace the first admin key')
+      .join('')
+      .replaceAll(/^skep /gm, '')
+      .replace('alice', 'olga')
+      .split('\n');
+    page = await openPage();
+    await page.goto((await skep(invite)).out.trim());
+    await page.getByLabel('New password').fill(password);
+    await click(page, 'Set the password');
+    await page.getByRole('navigation', { name: 'Pages' }).waitFor();
+    expect((await runLogin(skep, login, copyCode)).out).toMatch(/^Logged in as olga/);
+    const { code, err } = await skep(revoke);
+    expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('olga') });
+    await expect(asAdmin('{ eventCursor }')).rejects.toThrow('UNAUTHENTICATED');
+    expect((await skep('whoami --quiet')).out).toBe('olga\n');
   });
 });

@@ -14,6 +14,7 @@ import {
 } from '../account-actions.ts';
 import type { Account } from '../accounts.ts';
 import { canAdminister } from '../delegation.ts';
+import { formatInvitationLink } from '../invitations.ts';
 import { inviteAccountMutation } from '../invite-account.ts';
 import { addSecondFactorMutation, removeSecondFactorMutation } from '../second-factor-actions.ts';
 import { createdByFieldOptions } from './created-by.ts';
@@ -142,7 +143,7 @@ payloadMutation(inviteAccountMutation, {
       nullable: true,
       description: 'Shown only once. Null if the operation has not succeeded yet, or on a retry.',
       resolve: ({ secret }, _, { consoleUrl }) =>
-        secret && `${consoleUrl()}/#invitation=${secret.invitation}`,
+        secret && formatInvitationLink(consoleUrl(), secret.invitation),
     }),
     expiresAt: t.field({ type: 'DateTime', nullable: true, resolve: ({ secret }) => secret?.expiresAt }),
   }),

@@ -49,7 +49,7 @@ const run = (text: string): Promise<{ code: number | null; output: string }> => 
   const machine = `
     set -e
     exec 2>&1
-    skep-server() { '${process.execPath}' '${program}' "$@"; }
+    skep-server() { if [ "$1" = install ]; then systemctl start; else '${process.execPath}' '${program}' "$@"; fi; }
     docker() {
       case "$1" in
         stop|start) systemctl "$1" ;;
@@ -120,7 +120,8 @@ it('upgrade and rollback', async () => {
   const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const old = program;
   program = createLaterRelease(dir, 'CREATE TABLE later (id TEXT);');
-  await checkConsoleExamples('docs/server/upgrade.md', manualShell, { varying });
+  // test/e2e/packages/install.long.real.test.ts runs the page's upgrade, which needs systemd.
+  await runAll('skep-server backup --data /var/lib/skep --to /backup/', 'systemctl start skep-server');
   expect(await runAll('skep-server version')).toContain(version);
   expect(await restores()).toBe(0);
   await isWhole();

@@ -1,4 +1,4 @@
-// Starts a server with the settings of docs/start/install.md, moves it behind a real proxy as docs/server/tls.md says,
+// Starts a server with the settings of a new installation, moves it behind a real proxy as docs/server/tls.md says,
 // and then uses every kind of client.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,7 +25,9 @@ const findMatch = (text: string, pattern: RegExp): string => {
   return found;
 };
 
-const installSteps = readShellBlocks('docs/start/install.md', '## Server with systemd').join('');
+const installSteps = readShellBlocks('test/fixtures/systemd-steps-0.6.0.md', '## Server with systemd').join(
+  '',
+);
 const installSettings = findMatch(installSteps, /server\.env <<'END'\n(.*?)^END$/ms);
 const recipe = readFileSync(new URL('../../../docs/server/tls.md', import.meta.url), 'utf8');
 const removedSettings = findMatch(recipe, /server\.env`, remove (.*?), set/).match(/SKEP_\w+/g) ?? [];

@@ -113,8 +113,6 @@ describe('snippets', () => {
     'docs/development/testing.md ## The life of machines',
     'docs/development/testing.md ## The life of a volume',
     'docs/development/testing.md ## One writer for each volume',
-    // packages/systemd.long.real.test.ts packs elsewhere.
-    'docs/start/install.md ## Build the packages',
     'README.md ## Try it',
   ];
   const headingOf = ({ path, line }: Snippet): string =>

@@ -1,4 +1,4 @@
-// Runs the certbot hook of docs/server/tls.md against a server. Certbot itself is not run, because it needs a CA.
+// Runs the certbot hook from the manual of 0.6.0 against a server. Certbot itself is not run, because it needs a CA.
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
@@ -27,7 +27,10 @@ it('the hook installs a certificate, and the server presents a renewed one witho
   for (const folder of ['data', 'live', 'bin']) mkdirSync(join(dir, folder));
   const localize = (text: string): string =>
     text.replaceAll('/var/lib/skep', join(dir, 'data')).replaceAll('/etc/skep', dir);
-  const [saveHook = ''] = readShellBlocks('docs/server/tls.md', '## Get a certificate with certbot');
+  const [saveHook = ''] = readShellBlocks(
+    'test/fixtures/systemd-steps-0.6.0.md',
+    '## Get a certificate with certbot',
+  );
   execFileSync('bash', ['-ec', localize(saveHook)]);
 
   /** @returns the fingerprint of the new certificate. */
@@ -48,7 +51,9 @@ it('the hook installs a certificate, and the server presents a renewed one witho
 
   const first = await issueCertificate('true');
   expect(statSync(join(dir, 'data/privkey.pem')).mode & 0o777).toBe(0o600);
-  const settings = readSnippets('docs/server/tls.md').find(({ language }) => language === 'ini')?.text ?? '';
+  const settings =
+    readSnippets('test/fixtures/systemd-steps-0.6.0.md').find(({ language }) => language === 'ini')?.text ??
+    '';
   const env = Object.fromEntries(
     localize(settings)
       .trim()

@@ -21,7 +21,7 @@ import { waitForProblem } from '../../support/wait-for-problem.ts';
 
 const pack = fileURLToPath(new URL('../../../scripts/pack.mjs', import.meta.url));
 const [, startServer = '', readJournal = ''] = readShellBlocks(
-  'docs/start/install.md',
+  'test/fixtures/systemd-steps-0.6.0.md',
   '## Server with systemd',
 );
 const packageFolder = '/usr/local/lib/node_modules/skep-server';

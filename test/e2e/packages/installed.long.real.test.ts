@@ -39,7 +39,9 @@ const [installFromGit = ''] =
 const [copyPackagedUnit = '', copyGitUnit = ''] = [
   '## Server with systemd',
   '## Install from the git URL',
-].flatMap((heading) => findCommands(readShellBlocks('docs/start/install.md', heading).join(''), 'cp '));
+].flatMap((heading) =>
+  findCommands(readShellBlocks('test/fixtures/systemd-steps-0.6.0.md', heading).join(''), 'cp '),
+);
 
 /** Commits the working tree to a new repository, so that uncommitted changes are tested too. @returns its URL */
 const publishRepository = async (folder: string): Promise<string> => {

@@ -1,4 +1,4 @@
-// Runs the units on a machine booted by systemd: first the systemd commands of docs/start/install.md, then upgrade,
+// Runs the units on a machine booted by systemd: first the installation by hand of 0.6.0, then upgrade,
 // backup, restore and moving, as their pages describe.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const [install = '', server = '', readJournal = '', connect = '', ownKey = ''] = readShellBlocks(
-  'docs/start/install.md',
+  'test/fixtures/systemd-steps-0.6.0.md',
   '## Server with systemd',
 );
 const [agent = ''] = readShellBlocks('docs/start/connect.md', '## Install an agent manually');
@@ -84,7 +84,9 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       const key = findFirstAdminKey(await type(`${server}${readJournal}`));
       writeFileSync(join(machine.folder, 'admin.key'), key, { mode: 0o600 });
       await type(connect);
-      expect(await type(ownKey)).toContain('first admin');
+      const replaced = await type(ownKey);
+      expect(replaced).toContain('first admin');
+      expect(replaced).not.toContain('you are using it');
       const pid = await show('skep-server', 'MainPID');
       const status = await type(`cat /proc/${pid}/status`);
       expect(status).toMatch(/^Uid:\t(?!0\t)\d+/m);
@@ -166,7 +168,11 @@ describe.skipIf(getSystemdSkipReason() !== null)(
         await audit();
       };
       const upgrade = readShellBlocks('docs/server/upgrade.md', '## Upgrade the server').join('');
-      await type(upgrade);
+      const upgraded = await type(`export npm_config_offline=true\n${upgrade}`);
+      expect(upgraded).toContain('Kept /etc/skep/server.env');
+      expect(upgraded).toContain('Wrote /etc/systemd/system/skep-server.service\n');
+      expect(upgraded).toContain('Scheduled backups go to /var/lib/skep-backups.');
+      expect(upgraded).toContain('An owner exists');
       await waitForServer();
       const [backup = '', verify = ''] = readShellBlocks('docs/server/backup.md', '## Back up now');
       expect(await type(`${backup}\n${verify}`)).toContain('is a valid backup');
@@ -195,7 +201,8 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       const files = await type(
         'ls -A /var/lib /var/lib/private /etc/skep /etc/systemd/system /usr/local/bin',
       );
-      expect(files).not.toMatch(/^(?:skep|skep-server|skep-server\.service|server\.env)$/m);
+      expect(files).not.toMatch(/^(?:skep|skep-server|skep-server\.service(\.d)?|server\.env)$/m);
+      expect(await type('ls /var/lib/private/skep-backups')).toContain('.tar.gz');
       expect(await host.exec(['docker', '--host', 'unix:///run/skep/docker.sock', 'node', 'ls'])).toContain(
         'Leader',
       );

@@ -56,7 +56,7 @@ export const startServer = async (
   { workstation }: ReferenceSwarm,
   settings: NodeJS.ProcessEnv = {},
 ): Promise<RunningServer> => {
-  const line = at(findCommands(at(readShellBlocks('README.md', '## Install it'), 0), 'SKEP_'), 0);
+  const line = at(findCommands(readShellBlocks('README.md', '## Install it').join(''), 'SKEP_'), 0);
   const variables = Object.entries(settings).map(([name, value]) => `${name}=${value} `);
   const server = spawn(workstation.program, ['sh', '-c', `exec env ${variables.join('')}${line}`], {
     env: { PATH: process.env.PATH },

@@ -77,7 +77,9 @@ export const createBackupSchedule = ({
     retryMs = Math.min(2 * retryMs, maxRetryMs);
     return delayMs;
   };
-  const loop = createLoop({ intervalMs: pollIntervalMs, onError: recordFailure, clock });
+  const firstRun = Promise.withResolvers<void>();
+  const onError = (cause: unknown): Promise<number> => recordFailure(cause).finally(firstRun.resolve);
+  const loop = createLoop({ intervalMs: pollIntervalMs, onError, clock });
 
   return {
     /** Null if no backups are scheduled. */
@@ -89,11 +91,17 @@ export const createBackupSchedule = ({
       return backupDir === null || !last || isDue() ? null : new Date(last.at.getTime() + intervalMs);
     },
     getStatus: history.getStatus,
+    /** Resolves once a backup that was due at the start has been made or has failed. */
+    firstRun: firstRun.promise,
     start: (): void => {
-      if (backupDir === null) return;
+      if (backupDir === null) {
+        firstRun.resolve();
+        return;
+      }
       loop.start(async () => {
         if (isDue()) await backUp(backupDir);
         retryMs = minRetryMs;
+        firstRun.resolve();
       });
     },
     stop: loop.stop,

@@ -66,7 +66,7 @@ export const prepareFreshStart = async (
     for (const name of names.sort((a, b) => rank(a) - rank(b)))
       renameSync(join(data, name), join(folder, name));
     for (const path of [folder, data]) syncPath(path);
-    return `The previous files are in ${folder}.\nNext: start the server. It prints a new admin key. On each host, uninstall the agent and run a new install command.`;
+    return `The previous files are in ${folder}.\nNext: start the server. It prints a new admin key, unless skep-server install set it up: then run that command again, with --owner NAME. On each host, uninstall the agent and run a new install command.`;
   } finally {
     lock.release();
   }
