@@ -108,6 +108,16 @@ type ClusterCache = {
   nodes: ReadonlyMap<string, ObservedNode>;
   capacities: NodeCapacity[];
   placements: Map<string, Placement>;
+  /** The placements of services that have no task on a node, which depend only on the requirements. */
+  sharedPlacements: Map<string, Placement>;
+  /** By label. Each lookup reads the events of up to a hundred nodes. */
+  labelLosses: Map<string, ReturnType<FindLabelLoss>>;
+};
+
+const getOrCompute = <Value>(cache: Map<string, Value>, key: string, compute: () => Value): Value => {
+  const value = cache.get(key) ?? compute();
+  cache.set(key, value);
+  return value;
 };
 
 export const createTaskExplainer = ({
@@ -136,18 +146,18 @@ export const createTaskExplainer = ({
       .filter(({ containerId }) => containerId !== null)
       .sort((a, b) => b.createdAt.localeCompare(a.createdAt))[0]?.nodeId ?? null;
 
-  const place = (
+  /** Returns a copy, with the node that a constraint still names by its old hostname. */
+  const withRenamedNode = (
     clusterId: string,
     requirements: TaskRequirements,
     serviceId: string | null,
-    capacities: readonly NodeCapacity[],
+    placement: Placement,
   ): Placement => {
-    const placement = computePlacement(requirements, serviceId, capacities);
     const nodes = placement.excluded.length === placement.nodes && clusters.find(clusterId)?.nodes;
     const renamed =
       nodes &&
       findRenamedNode(hosts, nodes, requirements.constraints, () => findLastNodeId(clusterId, serviceId));
-    return renamed ? { ...placement, renamed } : placement;
+    return { ...placement, ...(renamed && { renamed }) };
   };
 
   /** @param excludedIds the services whose tasks are not counted. */
@@ -181,7 +191,13 @@ export const createTaskExplainer = ({
     const nodes = clusters.find(clusterId)?.nodes ?? new Map();
     const cached = cacheByCluster.get(clusterId);
     if (cached?.nodes === nodes) return cached;
-    const entry = { nodes, capacities: getCurrentCapacities(clusterId), placements: new Map() };
+    const entry = {
+      nodes,
+      capacities: getCurrentCapacities(clusterId),
+      placements: new Map(),
+      sharedPlacements: new Map(),
+      labelLosses: new Map(),
+    };
     cacheByCluster.set(clusterId, entry);
     return entry;
   };
@@ -193,22 +209,25 @@ export const createTaskExplainer = ({
     { serviceId, nodeId }: Task,
     stacks: StackScope,
   ): Placement => {
-    const { capacities, placements } = getClusterCache(clusterId);
-    const key = JSON.stringify([serviceId, nodeId, requirements, stacks]);
-    const found =
-      placements.get(key) ??
-      place(
-        clusterId,
-        requirements,
-        serviceId,
-        withVisibleNames(
-          clusterId,
-          nodeId === null ? capacities : capacities.filter(({ node }) => node.id === nodeId),
-          stacks,
-        ),
-      );
-    placements.set(key, found);
-    return found;
+    const { capacities, placements, sharedPlacements } = getClusterCache(clusterId);
+    const key = JSON.stringify([nodeId, requirements, stacks]);
+    const compute = (): Placement => {
+      const candidates = nodeId === null ? capacities : capacities.filter(({ node }) => node.id === nodeId);
+      return computePlacement(requirements, serviceId, withVisibleNames(clusterId, candidates, stacks));
+    };
+    return getOrCompute(placements, `${serviceId} ${key}`, () => {
+      const isPlaced = capacities.some(({ replicas }) => replicas.has(serviceId ?? ''));
+      const placement = isPlaced ? compute() : getOrCompute(sharedPlacements, key, compute);
+      return withRenamedNode(clusterId, requirements, serviceId, placement);
+    });
+  };
+
+  const getLabelLoss = (
+    clusterId: string,
+    label: Parameters<FindLabelLoss>[1],
+  ): ReturnType<FindLabelLoss> => {
+    const { nodes, labelLosses } = getClusterCache(clusterId);
+    return getOrCompute(labelLosses, JSON.stringify(label), () => findLabelLoss([...nodes.values()], label));
   };
 
   /** All tasks with the same placement share one reason. A placement is cached until the cluster changes. */
@@ -232,9 +251,7 @@ export const createTaskExplainer = ({
       };
     }
     const label = excluded.flatMap(({ refusals }) => refusals.flatMap((refusal) => refusal.label ?? []))[0];
-    const clusterNodes = clusters.find(cluster)?.nodes;
-    const loss =
-      label && stacks === null ? await findLabelLoss([...(clusterNodes?.values() ?? [])], label) : null;
+    const loss = label && stacks === null ? await getLabelLoss(cluster, label) : null;
     const lostNodeIds = loss?.nodes.map(({ id }) => id);
     const lastNodeId = findLastNodeId(cluster, state.service(cluster, service)?.id);
     return {
@@ -300,12 +317,12 @@ export const createTaskExplainer = ({
         excludedIds.length > 0
           ? getCurrentCapacities(clusterId, new Set(excludedIds))
           : getClusterCache(clusterId).capacities;
-      return place(
-        clusterId,
+      const placement = computePlacement(
         requirements,
         replacedServiceId,
         withVisibleNames(clusterId, capacities, stacks),
       );
+      return withRenamedNode(clusterId, requirements, replacedServiceId, placement);
     },
     hasFittingNode: (clusterId, requirements, serviceId) => {
       const { nodes, excluded } = computePlacement(
