@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { fullAccessNotice, restrictedRefusals } from '../../shared/allow-presets.ts';
-import { isLoopbackHost } from '../../shared/loopback.ts';
+import { isLocalOnly, localOnlyWarning } from '../../shared/local-only.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -63,10 +63,6 @@ const columns: Column<HostFieldsFragment>[] = [
 /** Extracts the URL that the agent connects to from the command that the server returned. */
 const parseServerUrl = (command: string | null | undefined): string =>
   /--server (\S+)/.exec(command ?? '')?.[1] ?? 'wss://SERVER/agent';
-
-/** Whether the install command points to a loopback address, on which a server listens by default. */
-const isLocalOnly = (line: string | null | undefined): boolean =>
-  isLoopbackHost(/\bhttps?:\/\/(\[.*?\]|[\w.-]+)/.exec(line ?? '')?.[1] ?? '');
 
 /** The warning for a host in a cluster omits the id of its line, because everyone in that cluster can read it. */
 const printRevokeCommand = async (session: Session, hostId: string, warning: string): Promise<void> => {
@@ -177,9 +173,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
                 ]),
           ],
           isLocalOnly(installCommand)
-            ? [
-                'This address works only on the machine of the server. For other hosts, start the server with SKEP_HOST=0.0.0.0 and SKEP_TLS=self-signed, or set SKEP_AGENT_URL (LOCAL_ONLY)',
-              ]
+            ? [`${localOnlyWarning.title}. ${localOnlyWarning.remedy} (LOCAL_ONLY)`]
             : [],
         ),
       );

@@ -3,7 +3,9 @@ import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 import { findViolations } from './browser.ts';
 
-export const maxWords = 70;
+const maxWords = 70;
+/** The sentence that says that Skep refuses, and why. */
+const maxRefusalWords = 15;
 
 export const dialogViewport = { width: 1360, height: 900 };
 
@@ -18,7 +20,7 @@ export const expectMaintenanceWithoutRisk = async (dialog: Locator): Promise<voi
 };
 
 /** Counts the words on the screen: neither the folded ones, nor those for screen readers, nor the other choices of a list. */
-export const countVisibleWords = (dialog: Locator): Promise<number> =>
+const countVisibleWords = (dialog: Locator): Promise<number> =>
   dialog.evaluate((element: HTMLElement) => {
     const count = (text: string): number => text.split(/\s+/).filter((word) => /\w/.test(word)).length;
     const hidden = [...element.querySelectorAll<HTMLElement>('.sr, option:not(:checked)')]
@@ -26,6 +28,11 @@ export const countVisibleWords = (dialog: Locator): Promise<number> =>
       .map(({ innerText }) => count(innerText));
     return hidden.reduce((sum, words) => sum - words, count(element.innerText));
   });
+
+export const expectFewWords = async (dialog: Locator): Promise<void> => {
+  const limit = maxWords + maxRefusalWords * (await dialog.locator('.refusal').count());
+  expect(await countVisibleWords(dialog), await dialog.innerText()).toBeLessThanOrEqual(limit);
+};
 
 /** Expects a short dialog that needs no scrolling, with one row for each service with data, and each risk once. */
 export const expectConciseDialog = async (
@@ -36,11 +43,11 @@ export const expectConciseDialog = async (
   const table = dialog.getByRole('table', { name: 'Impact on services' });
   await table.waitFor();
   const text = await dialog.innerText();
-  expect(await countVisibleWords(dialog), text).toBeLessThanOrEqual(maxWords);
+  await expectFewWords(dialog);
   expect(await dialog.evaluate(({ scrollHeight, clientHeight }) => scrollHeight - clientHeight)).toBe(0);
   expect((await table.locator('tbody b').allInnerTexts()).sort()).toEqual(services);
   for (const risk of risks) expect(countOccurrences(text, risk), text).toBe(1);
-  expect(text).not.toMatch(/disposable|Do it anyway/);
+  expect(text).not.toMatch(/disposable|all risks above/);
   expect(await findViolations(dialog.page())).toEqual([]);
 };
 

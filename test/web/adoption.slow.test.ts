@@ -21,7 +21,8 @@ it.skipIf(browserSkipReason)('leads from the install command to an adopted swarm
   await signIn(page, getConsoleUrl(system), system.server.adminKey);
   await page.goto(new URL('/nodes/add', getConsoleUrl(system)).href);
 
-  expect(await page.getByRole('radio', { name: /^Full.*root on these hosts/ }).isChecked()).toBe(true);
+  expect(await page.getByRole('radio', { name: /^Restricted/ }).isChecked()).toBe(true);
+  await page.getByRole('radio', { name: /^Full.*root on these hosts/ }).check();
   await page.getByRole('radio', { name: /^Read-only/ }).check();
   await page.getByRole('button', { name: 'Create install command' }).click();
   expect(await page.getByLabel('install command').inputValue()).toContain('SKEP_ALLOW=reads,');

@@ -344,7 +344,7 @@ describe.skipIf(browserSkipReason)('a database that has left its data, and is th
     await openOptions(await chooseAction(page, `Actions for ${other.hostname}`, 'Drain'));
     await dialog.getByRole('checkbox', { name: /^Graceful/ }).uncheck();
     await dialog.locator('[data-code=PROTECTED_SERVICE]').waitFor();
-    await dialog.getByRole('checkbox', { name: /^Let these services stop/ }).check();
+    await dialog.getByRole('checkbox', { name: /^Override: let these services stop/ }).check();
     await dialog.getByLabel('Reason (required)').waitFor();
     await lab.goto('/');
     await chooseAction(page, 'Actions for test', 'Protection');

@@ -123,7 +123,7 @@ describe.skipIf(browserSkipReason)(
         (await dialog.innerText()).match(/no manager may fail|failures tolerated|either manager fails/g),
       ).toEqual(['no manager may fail']);
       await confirmAction(dialog, 'Demote', 'do we need three?');
-      await dialog.getByText('Confirm the warnings first.').waitFor();
+      await dialog.getByText('Skep refuses this. The cause is at the top.').waitFor();
       await dialog.getByLabel('Reason').fill('');
       await getConsent(dialog).check();
       await dialog.getByText('Enter a reason.').waitFor();
@@ -193,7 +193,7 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByRole('checkbox', { name: /^Graceful/ }).uncheck();
       // The dialog remembers the two minutes of the previous drain, which are 12 seconds on the fast clock.
       await dialog.getByLabel('Time limit in minutes').fill('1440');
-      await dialog.getByRole('checkbox', { name: /^Let these services stop/ }).check();
+      await dialog.getByRole('checkbox', { name: /^Override: let these services stop/ }).check();
       await confirmAction(dialog, 'Drain', 'another kernel');
       await page.locator('.toast').getByRole('link', { name: 'Details' }).click();
       await page.getByRole('heading', { level: 1, name: `Draining ${worker}` }).waitFor();
@@ -222,7 +222,7 @@ describe.skipIf(browserSkipReason)(
       const graceful = dialog.getByRole('checkbox', { name: /^Graceful/ });
       expect(await graceful.isChecked()).toBe(true);
       await dialog.locator('[data-code="LOCAL_DATA"]').waitFor();
-      await dialog.getByRole('checkbox', { name: /^Give up the data on/ }).waitFor();
+      await dialog.getByRole('checkbox', { name: /^Override: give up the data on/ }).waitFor();
       await graceful.uncheck();
       // The console has preselected protection for this swarm.
       await dialog.locator('[data-code="PROTECTED_DATA"]').first().waitFor();

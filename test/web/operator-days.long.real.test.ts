@@ -113,6 +113,7 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
       await signInWithNewProfile(running.key);
       await pressPrimary('Add a host');
       await page.getByLabel('Number of machines').fill('3');
+      await page.getByRole('radio', { name: /^Full/ }).check();
       await pressPrimary('Create install command');
       const line = await page.getByLabel('install command').inputValue();
       await Promise.all(hosts.map((host) => pasteOnHost(host, line)));

@@ -13,7 +13,7 @@ import {
 import { chooseAction, confirmAction, getConsent } from '../support/console-actions.ts';
 import { type DataConsole, startDataConsole } from '../support/data-console.ts';
 import { joinWithoutAgents } from '../support/join-without-agents.ts';
-import { countVisibleWords, maxWords } from '../support/node-dialog-checks.ts';
+import { expectFewWords } from '../support/node-dialog-checks.ts';
 import { until } from '../support/until.ts';
 
 describe.skipIf(browserSkipReason)(`what runs where (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
@@ -131,7 +131,7 @@ describe.skipIf(browserSkipReason)(`what runs where (SIMULATED engines)${browser
       await dialog.getByRole('heading', { name: `Start maintenance of ${count} nodes?` }).waitFor();
       await dialog.locator('[type=submit]:not([aria-disabled])').waitFor();
       const text = await dialog.innerText();
-      expect(await countVisibleWords(dialog), text).toBeLessThanOrEqual(maxWords);
+      await expectFewWords(dialog);
       expect(text).toMatch(/shop_db.* interrupted/);
       expect(await getConsent(dialog).count()).toBe(selection === 'All' ? 1 : 0);
     }

@@ -91,6 +91,7 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
       const { page } = first;
       await page.getByRole('link', { name: 'Add a host' }).click();
       await page.getByLabel('Number of machines').fill('3');
+      await page.getByRole('radio', { name: /^Full/ }).check();
       await page.getByRole('button', { name: 'Create install command' }).click();
       await installation.pasteOnHosts(await page.getByLabel('install command').inputValue());
       await openPage(page, 'Overview');

@@ -1,20 +1,22 @@
-// The confirmation dialog for every action. It shows what the action does, its impact and a safer
-// alternative, and has a field for the reason. After submitting, a message shows the operation's progress.
+// The confirmation dialog for every action. It shows a refusal, a safer alternative, the impact,
+// the reason and the override, in this order. After submitting, a message shows the operation's progress.
+
 import { Fragment, type ReactNode, useEffect, useRef, useState } from 'react';
 import type { LiveOperation } from '../live/store.ts';
 import { type ApiError, toApiErrors } from '../live/transport.ts';
 import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
-import { Dialog } from '../ui/dialog.tsx';
+import { Dialog, useReasonDraft } from '../ui/dialog.tsx';
 import { Checkbox, FoldedFields, ReasonField, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { State } from '../ui/state.tsx';
-import { type Action, isOverridable } from './action.ts';
-import { type ConsentTexts, findConsent } from './consents.ts';
-import { DryRunResult, type SaferAlternative } from './dry-run-result.tsx';
+import { type Action, formatQuestion, isOverridable, listShownCodes } from './action.ts';
+import { type ConsentTexts, findConsent, refusedMessage } from './consents.ts';
+import { DryRunResult, type SaferAlternative, SafeWays } from './dry-run-result.tsx';
 import { OperationMessage } from './operation-message.tsx';
+import { Refusal } from './refusal.tsx';
 import { useOnOperationEnd } from './use-on-operation-end.ts';
 
 /** The debounce delay between the last keystroke and the dry run. */
@@ -28,12 +30,11 @@ const createIdempotencyKey = (): string =>
 
 export const ActionDialog = ({
   action,
-  heading = `${`${action.title} ${action.subject}`.trim()}?`,
+  heading,
   children,
   aside,
   options,
-  isComplete = true,
-  incompleteReason = 'Fill in the fields above first.',
+  incompleteReason,
   requiresReason = false,
   consentTexts,
   isConsentImplied,
@@ -44,7 +45,7 @@ export const ActionDialog = ({
   onClose,
 }: {
   action: Action;
-  /** By default, the title and the subject of the action as a question. */
+  /** By default, the action as a question. */
   heading?: string;
   /** Form fields in addition to the reason. */
   children?: ReactNode;
@@ -54,9 +55,8 @@ export const ActionDialog = ({
   aside?: ReactNode;
   /** Fields that few users change. They are folded, and `summary` names their values. */
   options?: { summary: string; fields: ReactNode } | undefined;
-  /** Whether the fields in `children` are filled in. */
-  isComplete?: boolean;
-  incompleteReason?: string | undefined;
+  /** What is missing from the fields in `children`, as a sentence. The dry run waits until nothing is. */
+  incompleteReason?: string | false | null | undefined;
   /** Whether the mutation needs a reason even without an override. */
   requiresReason?: boolean;
   /** Replaces the wording of the checkbox that accepts a risk. */
@@ -73,7 +73,7 @@ export const ActionDialog = ({
   onStart?: (operation: LiveOperation) => void;
   onClose: () => void;
 }) => {
-  const [reason, setReason] = useState('');
+  const [reason, setReason] = useReasonDraft();
   const [confirmation, setConfirmation] = useState('');
   const [acceptedRisks, setAcceptedRisks] = useState<readonly string[]>([]);
   /** The dialog of a remedy. It replaces this one, which keeps its input and returns afterwards. */
@@ -81,6 +81,8 @@ export const ActionDialog = ({
   /** The latest dry run result, with the key of the input that produced it. */
   const [lastDryRun, setLastDryRun] = useState<{ key: string; dryRun: LiveOperation } | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
+  /** A submission that was refused although its dry run passed. The user can submit again. */
+  const [refusedSubmission, setRefusedSubmission] = useState<LiveOperation | null>(null);
   const [checkCount, setCheckCount] = useState(0);
   const [isBusy, setBusy] = useState(false);
   /** After an incomplete submission, the footer names what is still missing. */
@@ -89,10 +91,12 @@ export const ActionDialog = ({
   const latestAction = useRef(action);
   latestAction.current = action;
   const permissionError = usePermission()(action.permission, ...(action.places ?? [anywhere]));
+  const isComplete = !incompleteReason;
 
   // biome-ignore lint/correctness/useExhaustiveDependencies: the action is identified by its key
   useEffect(() => {
     setErrors([]);
+    setRefusedSubmission(null);
     idempotencyKey.current = createIdempotencyKey();
     if (permissionError !== null || !isComplete) return setLastDryRun(null);
     let isStale = false;
@@ -129,7 +133,8 @@ export const ActionDialog = ({
   const overridden = isAccepted ? [...new Set(displayedDryRun?.guards.map(({ guard }) => guard))] : [];
   const isReasonRequired = requiresReason || overridden.length > 0;
   const isRefused = dryRun ? dryRun.state !== 'SUCCEEDED' && !isOverridable(dryRun) : errors.length > 0;
-  const disabledReason = permissionError ?? (isRefused ? 'This is not possible now.' : null);
+  const obstacleText = dryRun?.state === 'REFUSED' ? refusedMessage : 'Resolve the error first.';
+  const disabledReason = permissionError ?? (isRefused ? obstacleText : null);
   const checkAgain = (): void => {
     setLastDryRun(null);
     setCheckCount((count) => count + 1);
@@ -137,7 +142,7 @@ export const ActionDialog = ({
   const remedy = useOnOperationEnd(checkAgain);
   const findSubmitError = (): string | null => {
     if (disabledReason !== null) return disabledReason;
-    if (!isComplete) return incompleteReason;
+    if (incompleteReason) return incompleteReason;
     if (dryRun === null) return 'Skep could not check what this does.';
     if (consent && !isAccepted) return consent.missing;
     if (isReasonRequired && reason.trim() === '') return 'Enter a reason.';
@@ -150,6 +155,7 @@ export const ActionDialog = ({
     setShowsSubmitError(submitError !== null);
     if (submitError !== null || isBusy || isChecking) return;
     setBusy(true);
+    setRefusedSubmission(null);
     setErrors([]);
     try {
       const override = overridden.length > 0 ? overridden : null;
@@ -162,11 +168,19 @@ export const ActionDialog = ({
       // Nothing was changed, so the dialog stays open and keeps what was typed.
       if (started.state === 'REFUSED' && !action.isMultiStep) {
         idempotencyKey.current = createIdempotencyKey();
-        if (started.failure && started.guards.length === 0) setErrors([started.failure]);
+        if (started.failure && started.guards.length === 0) setRefusedSubmission(started);
         else setLastDryRun({ key: action.key, dryRun: started });
         return setBusy(false);
       }
-      showMessage(<OperationMessage key={started.id} operation={started} phrases={action.phrases} />, null);
+      showMessage(
+        <OperationMessage
+          key={started.id}
+          operation={started}
+          phrases={action.phrases}
+          shownCodes={listShownCodes(action, dryRun)}
+        />,
+        null,
+      );
       onClose();
       onStart?.(started);
     } catch (error) {
@@ -177,6 +191,14 @@ export const ActionDialog = ({
 
   if (remedyDialog) return <Fragment key="remedy">{remedyDialog}</Fragment>;
   const obstacle = displayedDryRun && renderObstacle?.(displayedDryRun);
+  const refused = refusedSubmission ?? displayedDryRun;
+  const lead = !obstacle && (
+    <>
+      {refused && <Refusal operation={refused} />}
+      {displayedDryRun && <SafeWays dryRun={displayedDryRun} alternative={alternative} />}
+    </>
+  );
+  const needsOverride = displayedDryRun !== null && isOverridable(displayedDryRun) && !isAccepted;
   const confirmationFields = (
     <>
       {permissionError && <div className="warning">{permissionError}.</div>}
@@ -199,6 +221,15 @@ export const ActionDialog = ({
       )}
       <ErrorList errors={errors} />
       {options && <FoldedFields summary={options.summary}>{options.fields}</FoldedFields>}
+      {!obstacle && <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />}
+      {!obstacle && action.confirm && (
+        <TextField
+          label={`Type ${action.confirm} to confirm`}
+          value={confirmation}
+          onChange={setConfirmation}
+          required
+        />
+      )}
       {consent && (
         <div className="consent">
           <Checkbox
@@ -209,20 +240,11 @@ export const ActionDialog = ({
           />
         </div>
       )}
-      {!obstacle && <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />}
-      {!obstacle && action.confirm && (
-        <TextField
-          label={`Type ${action.confirm} to confirm`}
-          value={confirmation}
-          onChange={setConfirmation}
-          required
-        />
-      )}
     </>
   );
   return (
     <Dialog
-      title={heading}
+      title={heading ?? formatQuestion(action, displayedDryRun)}
       text={action.meaning}
       onSubmit={() => void submit()}
       onClose={onClose}
@@ -237,13 +259,13 @@ export const ActionDialog = ({
       footer={
         <>
           <span className="start error" role="alert">
-            {showsSubmitError && !isChecking && findSubmitError()}
+            {(showsSubmitError || isRefused) && !isChecking && findSubmitError()}
           </span>
           <Button onClick={onClose}>Cancel</Button>
           {isRefused && <Button onClick={checkAgain}>Check again</Button>}
           <Button
             type="submit"
-            variant={alternative?.isPreferred ? undefined : 'main'}
+            variant={alternative?.isPreferred || needsOverride ? undefined : 'main'}
             isRisky={(action.isRisky ?? Boolean(action.confirm)) || consent !== null}
             isBusy={isBusy || isChecking}
             disabledReason={disabledReason}
@@ -253,6 +275,7 @@ export const ActionDialog = ({
         </>
       }
     >
+      {lead}
       {children}
       {!aside && confirmationFields}
     </Dialog>

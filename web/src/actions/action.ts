@@ -28,6 +28,11 @@ export type Action = {
   title: string;
   /** What the action applies to, such as `worker-1` or `3 nodes`. */
   subject: string;
+  /**
+   * Replaces the title and the subject in the heading of the dialog, if they do not make a sentence. A function
+   * receives the latest dry run, which has the names of the targets.
+   */
+  question?: string | ((dryRun: LiveOperation | null) => string);
   /** A one-sentence description of the action's effect. */
   meaning: string;
   /** The required permission, or null if only the server can determine it. */
@@ -46,7 +51,22 @@ export type Action = {
   phrases?: Record<VerbTense, string>;
   /** Whether `run` sends several mutations, so that a refusal can follow a change. */
   isMultiStep?: boolean;
+  /** The codes of warnings that `run` leaves out of a dry run, because the dialog shows them in its own way. */
+  listOtherShownCodes?: (dryRun: LiveOperation) => readonly string[];
 };
+
+export const formatQuestion = ({ title, subject, question }: Action, dryRun: LiveOperation | null): string =>
+  `${(typeof question === 'function' ? question(dryRun) : question) ?? `${title} ${subject}`.trim()}?`;
+
+/** The codes of the warnings that the user has seen before submitting. */
+export const listShownCodes = (action: Action, dryRun: LiveOperation | null): string[] =>
+  dryRun
+    ? [
+        ...dryRun.warnings.map(({ code }) => code),
+        ...dryRun.guards.map(({ guard }) => guard),
+        ...(action.listOtherShownCodes?.(dryRun) ?? []),
+      ]
+    : [];
 
 /** Whether only guards refused the operation. An operator can override them with a reason. */
 export const isOverridable = ({ state, guards }: LiveOperation): boolean =>
@@ -61,7 +81,7 @@ export const createAction = <Input extends object>(
   request: RequestFn,
   document: ActionMutation<Input>,
   input: Input,
-  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'places' | 'confirm' | 'isRisky'> &
+  details: Pick<Action, 'title' | 'subject' | 'question' | 'meaning' | 'places' | 'confirm' | 'isRisky'> &
     Partial<Pick<Action, 'permission'>>,
 ): Action => ({
   permission: findPermission(document),

@@ -15,6 +15,8 @@ export type ConsentTexts = Partial<Record<ConfirmationCode, ConsentText>>;
 /** `risks` identifies what was shown, so that a risk that appears later needs a new confirmation. */
 type Consent = ConsentText & { risks: string[] };
 
+export const refusedMessage = 'Skep refuses this. The cause is at the top.';
+
 const defaultTexts: Record<Exclude<ConfirmationCode, 'MOVE_DOWNTIME'>, ConsentText> = {
   LOCAL_DATA: {
     label: 'Give up the data',
@@ -58,8 +60,6 @@ const defaultTexts: Record<Exclude<ConfirmationCode, 'MOVE_DOWNTIME'>, ConsentTe
   },
 };
 
-const missing = 'Confirm the warnings first.';
-
 /** For a change that leaves data behind on these nodes. */
 export const createGiveUpTexts = (label: string): ConsentTexts => {
   const text = { label, missing: defaultTexts.LOCAL_DATA.missing };
@@ -68,7 +68,10 @@ export const createGiveUpTexts = (label: string): ConsentTexts => {
 
 /** During a move, LOCAL_DATA is about the other services on the two paused nodes. */
 export const moveConsentTexts: ConsentTexts = {
-  LOCAL_DATA: { label: 'Accept the risk to the other services', missing },
+  LOCAL_DATA: {
+    label: 'Accept the risk to the other services',
+    missing: 'Confirm the risk to the other services.',
+  },
 };
 
 const quorumText: ConsentText = {
@@ -85,8 +88,7 @@ const stopsServices = ({ guard, subjects }: FailedGuard): boolean =>
 const risksQuorum = (failed: FailedGuard): boolean =>
   failed.guard === 'PROTECTED_SERVICE' && !stopsServices(failed);
 
-/** @returns null if there is nothing to confirm. */
-export const findConsent = (dryRun: LiveOperation, texts: ConsentTexts = {}): Consent | null => {
+const findRisks = (dryRun: LiveOperation, texts: ConsentTexts): Consent | null => {
   const guards = isOverridable(dryRun) ? dryRun.guards : [];
   const warnings = listWarningsToConfirm(dryRun).filter(needsConsent);
   const risks = [...guards, ...warnings].map(({ message }) => message);
@@ -104,12 +106,22 @@ export const findConsent = (dryRun: LiveOperation, texts: ConsentTexts = {}): Co
   );
   if (first && isNamedByWarnings && others.every(({ label }) => label === first.label))
     return { ...first, risks };
-  if (guards.length === 0) return { label: 'Do it anyway', text: 'Accepts all risks above.', missing, risks };
   const isOnlyOutage = warnings.length === 0 && guards.every(({ guard }) => guard === 'MANAGER_OUTAGE');
   return {
-    label: isOnlyOutage ? 'Accept the outage' : 'Do it anyway',
-    text: 'Accepts all risks above. The audit log records the override.',
-    missing,
+    label: isOnlyOutage ? 'Accept the outage' : 'Accept all risks above',
+    missing: 'Confirm that you accept the risks.',
     risks,
+  };
+};
+
+/** @returns null if there is nothing to confirm. */
+export const findConsent = (dryRun: LiveOperation, texts: ConsentTexts = {}): Consent | null => {
+  const consent = findRisks(dryRun, texts);
+  if (!consent || !isOverridable(dryRun)) return consent;
+  return {
+    ...consent,
+    label: `Override: ${consent.label.charAt(0).toLowerCase()}${consent.label.slice(1)}`,
+    // The answer to a refusal must not read as an instruction to override it.
+    missing: refusedMessage,
   };
 };

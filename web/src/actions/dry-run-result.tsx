@@ -1,15 +1,13 @@
-// Shows the result of an action's dry run: the safe way, a summary, one row for each service, and other warnings.
+// Shows the result of an action's dry run: the safe way, and a summary, one row for each service, and other warnings.
 
 import { ImpactTable } from '../impact/impact-table.tsx';
 import { summarizeImpact } from '../impact/summarize-impact.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { listPlannedMoves } from '../local-data/planned-moves.ts';
 import { Button } from '../ui/button.tsx';
-import { FailureText } from '../ui/failure-text.tsx';
-import type { FindingStep } from '../ui/finding.ts';
+import { canRunStep, type FindingStep } from '../ui/finding.ts';
 import { NextStepRow } from '../ui/next-steps.tsx';
-import { ServerText } from '../ui/server-text.tsx';
-import { listOtherFailedTargets } from './failed-targets.ts';
+import { isOverridable } from './action.ts';
 import { FindingList } from './finding-list.tsx';
 import { groupFindings, listFindings, losesFaultTolerance } from './group-findings.ts';
 import { MinorEffects, splitEffects } from './minor-effects.tsx';
@@ -48,25 +46,56 @@ export const Alternative = ({
   </div>
 );
 
+export const SafeWays = ({
+  dryRun,
+  alternative,
+}: {
+  dryRun: LiveOperation;
+  alternative: SaferAlternative | null;
+}) => {
+  const steps = alternative?.replaces ? [] : groupFindings(listFindings(dryRun)).safeSteps;
+  // After a refusal, the first safe action is the main button of the dialog.
+  const isRefused = dryRun.state === 'REFUSED';
+  const mainStep = isRefused && !alternative?.isPreferred ? steps.find(canRunStep) : undefined;
+  return (
+    (alternative || steps.length > 0) && (
+      <div className="safe-ways">
+        {steps.length > 0 && <b>The safe way</b>}
+        {steps.map((step) => (
+          <NextStepRow
+            key={step.text}
+            step={step}
+            clusterId={dryRun.cluster?.id}
+            variant={step === mainStep ? 'main' : undefined}
+          />
+        ))}
+        {alternative && <Alternative isPreferred={isRefused && !mainStep} {...alternative} />}
+      </div>
+    )
+  );
+};
+
 export const DryRunResult = ({
   dryRun,
   alternative,
   remedyProps,
+  listsGuards = false,
 }: {
   /** The operation that the dry run returned. */
   dryRun: LiveOperation;
   alternative: SaferAlternative | null;
   /** Lets the dialog return and check again after the remedy for one service. */
   remedyProps: RemedyProps;
+  /** Also lists the failed safety checks, for a dialog whose refusal omits their subjects. */
+  listsGuards?: boolean;
 }) => {
-  const { impact, guards, state, failure, cluster } = dryRun;
+  const { impact, guards, state, cluster } = dryRun;
   const moves = state === 'SUCCEEDED' || guards.length > 0 ? listPlannedMoves(dryRun) : [];
   const { main, minor } = splitEffects(
     { services: impact?.services ?? [], findings: listFindings(dryRun) },
     moves.length > 0,
   );
-  const { services, general, safeSteps } = groupFindings(main.findings);
-  const otherSteps = alternative?.replaces ? [] : safeSteps;
+  const { services, general } = groupFindings(main.findings);
   const summary =
     impact &&
     summarizeImpact(impact, {
@@ -75,28 +104,6 @@ export const DryRunResult = ({
     });
   return (
     <>
-      {state !== 'SUCCEEDED' && guards.length === 0 && (
-        <div className="warning bad" role="alert" data-code={failure?.code}>
-          <FailureText
-            failure={failure ?? { message: 'This is not possible now.' }}
-            clusterId={cluster?.id}
-          />
-          {listOtherFailedTargets(dryRun).map(({ id, name, failure: targetFailure }) => (
-            <p key={`${id} ${name}`}>
-              {name}: <ServerText text={targetFailure?.title ?? ''} />
-            </p>
-          ))}
-        </div>
-      )}
-      {(alternative || otherSteps.length > 0) && (
-        <div className="safe-ways">
-          {otherSteps.length > 0 && <b>The safe way</b>}
-          {otherSteps.map((step) => (
-            <NextStepRow key={step.text} step={step} clusterId={cluster?.id} />
-          ))}
-          {alternative && <Alternative {...alternative} />}
-        </div>
-      )}
       {summary && <p className="impact-summary">{summary}</p>}
       <ImpactTable
         impact={main}
@@ -111,7 +118,10 @@ export const DryRunResult = ({
           )
         }
       />
-      <FindingList findings={general} clusterId={cluster?.id} />
+      <FindingList
+        findings={general.filter(({ isGuard }) => !isGuard || listsGuards || !isOverridable(dryRun))}
+        clusterId={cluster?.id}
+      />
       {minor && <MinorEffects effects={minor} clusterId={cluster?.id} />}
     </>
   );

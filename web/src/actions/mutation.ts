@@ -4,6 +4,7 @@ import type { MutationName } from '../../../shared/generated/mutations.ts';
 import { OperationPartsFragmentDoc } from '../../generated/documents.ts';
 import type { RequestFn } from '../live/transport.ts';
 import { type Action, type ActionMutation, createAction } from './action.ts';
+import { describeMutation } from './describe-mutation.ts';
 
 /** These mutations return more than the operation, such as a secret, so they have their own dialogs. */
 const secretMutationPattern =
@@ -57,9 +58,19 @@ export const createMutationAction = (
   // These titles are a bare verb, and their steps name the service.
   const subject = !details.title && /^(pin|unpin|move)Service$/.test(name) ? (service ?? '') : '';
   const title = availability === 'PAUSE' && name === 'setNodeAvailability' ? 'Pause' : titles[name];
+  const label = details.title ?? (protection === 'FULL' ? 'Turn on protection' : (title ?? 'Apply'));
   return createAction(request, document, input as object, {
-    title: protection === 'FULL' ? 'Turn on protection' : (title ?? 'Apply'),
     ...details,
+    title: label,
     subject,
+    question: (dryRun) =>
+      dryRun
+        ? describeMutation({
+            action: name,
+            input: input as Record<string, unknown>,
+            targets: dryRun.targets,
+            clusterName: dryRun.cluster?.name,
+          })
+        : `${label} ${subject}`.trim(),
   });
 };

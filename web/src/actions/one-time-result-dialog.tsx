@@ -1,6 +1,8 @@
 // A dialog whose result is displayed only once, such as a new API key.
+
 import { type ReactNode, useState } from 'react';
 import type { Permission } from '../../../shared/permissions.ts';
+import type { LiveOperation } from '../live/store.ts';
 import type { ApiError } from '../live/transport.ts';
 import { useRequestState } from '../live/use-request-state.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -8,8 +10,12 @@ import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { ReasonField } from '../ui/field.tsx';
 import { ErrorList } from '../ui/notice.tsx';
+import { FindingList } from './finding-list.tsx';
+import { listFindings } from './group-findings.ts';
 
-/** @param run performs the action and returns the value to display, or the failure. */
+type Outcome = { failure: ApiError | null; warnings: LiveOperation['warnings'] };
+
+/** @param run performs the action and returns the value to display, and the failure and warnings of its operation. */
 export const OneTimeResultDialog = <Result,>({
   title,
   text,
@@ -28,7 +34,7 @@ export const OneTimeResultDialog = <Result,>({
   permission: Permission;
   /** What is missing from the fields, if their `required` attribute cannot express it. */
   incompleteReason?: string | undefined;
-  run: (reason: string | null) => Promise<{ result: Result | null; failure: ApiError | null }>;
+  run: (reason: string | null) => Promise<{ result: Result | null; operation: Outcome | null }>;
   /** The form fields. Mandatory ones must have the `required` attribute. */
   children?: ReactNode;
   renderResult: (result: Result) => ReactNode;
@@ -36,6 +42,7 @@ export const OneTimeResultDialog = <Result,>({
 }) => {
   const [reason, setReason] = useState('');
   const [result, setResult] = useState<Result | null>(null);
+  const [warnings, setWarnings] = useState<Outcome['warnings']>([]);
   const { errors, setErrors, isBusy, track } = useRequestState();
   const permissionError = usePermission()(permission);
   const disabledReason = permissionError ?? incompleteReason ?? null;
@@ -44,7 +51,8 @@ export const OneTimeResultDialog = <Result,>({
     await track(async () => {
       setErrors([]);
       const response = await run(reason.trim() || null);
-      setErrors(response.failure ? [response.failure] : []);
+      setErrors(response.operation?.failure ? [response.operation.failure] : []);
+      setWarnings(response.operation?.warnings ?? []);
       setResult(response.result);
     });
   };
@@ -61,6 +69,7 @@ export const OneTimeResultDialog = <Result,>({
         }
       >
         {renderResult(result)}
+        <FindingList findings={listFindings({ guards: [], warnings })} clusterId={undefined} />
       </Dialog>
     );
   return (

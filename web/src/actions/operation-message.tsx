@@ -13,6 +13,7 @@ import { showMessage } from '../ui/message.tsx';
 import { formatProgress } from '../ui/progress.tsx';
 import { State } from '../ui/state.tsx';
 import type { Action } from './action.ts';
+import { describeNewWarnings, findShortfall } from './outcome-warnings.ts';
 
 /** A success message closes by itself after this time, because it needs no response. */
 const successDisplayMs = 6_000;
@@ -20,24 +21,26 @@ const successDisplayMs = 6_000;
 export const OperationMessage = ({
   operation: started,
   phrases,
+  shownCodes = [],
 }: {
   operation: LiveOperation;
   phrases?: Action['phrases'];
+  /** The codes of the warnings that the user has seen in the dialog. */
+  shownCodes?: readonly string[];
 }) => {
   const { data } = useLiveQuery(OperationProgressDocument, { id: started.id }, { topics: ['operation'] });
   const { id, action, state, cluster, targets, progress, failure, warnings } = data?.operation ?? started;
   const hasEnded = isFinal(state);
-  // A prune or rotation also succeeds if it leaves something out, and any operation if an automatic pin fails.
-  const retained =
-    warnings.find(({ code }) => ['STAYS', 'ITEMS_SKIPPED', 'STILL_USED'].includes(code))?.message ??
-    warnings.find(({ code }) => code === 'PIN_FAILED')?.title;
+  const retained = findShortfall(warnings);
+  const newWarnings = describeNewWarnings(warnings, shownCodes);
+  const needsAttention = Boolean(retained ?? newWarnings);
   const describe = (tense: VerbTense): string =>
     (!retained && phrases?.[tense]) || describeAction(action, targets, tense);
   useEffect(() => {
-    if (state !== 'SUCCEEDED' || retained) return;
+    if (state !== 'SUCCEEDED' || needsAttention) return;
     const timer = setTimeout(() => showMessage(null), successDisplayMs);
     return () => clearTimeout(timer);
-  }, [state, retained]);
+  }, [state, needsAttention]);
   const failed = targets.filter((target) => target.state === 'FAILED');
   const onlyFailed = failed.length === 1 ? failed[0] : undefined;
   // The targets of a rotation include the new version, so "1 of 2 targets failed" would mislead.
@@ -45,7 +48,7 @@ export const OperationMessage = ({
   const [summary = ''] = ((failedService?.failure ?? failure)?.title ?? 'it was cancelled').split('\n');
   const text =
     state === 'SUCCEEDED'
-      ? `${capitalize(describe('done'))}${retained ? `, but ${retained}` : ''}.`
+      ? `${capitalize(describe('done'))}${retained ? `, but ${retained}` : ''}.${newWarnings ? ` ${newWarnings}` : ''}`
       : hasEnded
         ? failure?.code === 'UPDATE_PAUSED'
           ? `${labelMessage('Error', summary)}.`
@@ -54,7 +57,7 @@ export const OperationMessage = ({
   return (
     <span data-operation={state}>
       <span className="outcome">
-        <State is={state === 'SUCCEEDED' ? (retained ? 'warn' : 'ok') : hasEnded ? 'bad' : 'busy'}>
+        <State is={state === 'SUCCEEDED' ? (needsAttention ? 'warn' : 'ok') : hasEnded ? 'bad' : 'busy'}>
           {text}
         </State>
       </span>

@@ -58,7 +58,8 @@ const UndoDialog = ({
   );
   const action: Action = {
     title: 'Undo',
-    subject: 'this',
+    subject: 'this change',
+    listOtherShownCodes: () => ['NOT_RESTORED'],
     meaning: description,
     permission: 'operation:undo',
     key: id,

@@ -74,7 +74,7 @@ export const ApproveDialog = ({ cluster, requirements, onClose }: ApproveProps &
   const subject = `resources for ${stacks.length === 1 ? stacks[0] : 'these stacks'}`;
   const action = createApproveAction(useRequest(), cluster, subject, selections);
   return (
-    <ActionDialog action={action} isComplete={!error} incompleteReason={error} onClose={onClose}>
+    <ActionDialog action={action} incompleteReason={error} onClose={onClose}>
       {stacks.map((stack) => (
         <fieldset key={stack} className="checks">
           <legend>{stack}</legend>

@@ -35,9 +35,12 @@ const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) =>
       meaning: 'Only Skep uses this name. Docker does not name swarms.',
     },
   );
-  const isComplete = newName.trim() !== '' && newName.trim() !== name;
   return (
-    <ActionDialog action={action} onClose={onClose} isComplete={isComplete}>
+    <ActionDialog
+      action={action}
+      onClose={onClose}
+      incompleteReason={['', name].includes(newName.trim()) && 'Enter a new name.'}
+    >
       <TextField label="Name" value={newName} onChange={setNewName} required />
     </ActionDialog>
   );
@@ -70,7 +73,7 @@ const ForgetDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) =>
     { cluster: id },
     {
       title: 'Forget',
-      subject: name,
+      subject: `the cluster ${name}`,
       meaning:
         'Skep deletes what it has stored about this cluster, so it cannot be rebuilt again. The audit log stays.',
     },

@@ -1,7 +1,10 @@
 // Shows the `docker swarm join …` command for a machine without an agent. Revealing the token is recorded in
 // the audit log.
+
 import { useState } from 'react';
 import { RevealJoinTokenDocument } from '../../generated/documents.ts';
+import { FindingList } from '../actions/finding-list.tsx';
+import { type CodedFinding, listFindings } from '../actions/group-findings.ts';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { useRequestState } from '../live/use-request-state.ts';
@@ -19,6 +22,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
   const [role, setRole] = useState<Role>('WORKER');
   const [reason, setReason] = useState('');
   const [command, setCommand] = useState<string | null>(null);
+  const [warnings, setWarnings] = useState<readonly CodedFinding[]>([]);
   const { errors, setErrors, track } = useRequestState();
   const revealCommand = (): Promise<void> =>
     track(async () => {
@@ -26,6 +30,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
         input: { cluster: cluster.id, role, reason: reason.trim() || null },
       });
       const { failure } = revealJoinToken.operation;
+      setWarnings(listFindings(revealJoinToken.operation));
       setErrors(failure ? [failure] : []);
       setCommand(revealJoinToken.command);
     });
@@ -56,6 +61,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
       />
       <TokenHistory cluster={cluster.id} role={role} />
       <ErrorList errors={errors} />
+      {command && <FindingList findings={warnings} clusterId={cluster.id} />}
       {command ? (
         <CopyField text={command} label="join command" />
       ) : (

@@ -1,6 +1,5 @@
 // Reveals the unlock key of a swarm.
 import type { ReactNode } from 'react';
-import { capitalize } from '../../../shared/wording.ts';
 import { RevealUnlockKeyDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
@@ -22,22 +21,9 @@ export default function UnlockKeyDialog({
       permission="secret:reveal"
       run={async (reason) => {
         const { revealUnlockKey } = await request(RevealUnlockKeyDocument, { input: { cluster, reason } });
-        const {
-          unlockKey,
-          operation: { warnings, failure },
-        } = revealUnlockKey;
-        return { result: unlockKey === null ? null : { unlockKey, warnings }, failure };
+        return { result: revealUnlockKey.unlockKey, operation: revealUnlockKey.operation };
       }}
-      renderResult={({ unlockKey, warnings }) => (
-        <>
-          {warnings.map(({ code, title }) => (
-            <div key={code} className="warning">
-              {capitalize(title)}.
-            </div>
-          ))}
-          <CopyField text={unlockKey} label="unlock key" />
-        </>
-      )}
+      renderResult={(unlockKey) => <CopyField text={unlockKey} label="unlock key" />}
       onClose={onClose}
     />
   );

@@ -26,6 +26,10 @@ const AcceptDataDialog = ({ cluster, nodeId, serviceIds, onClose }: Props) => {
     {
       title: 'Accept and activate',
       subject: '',
+      question: (dryRun) => {
+        const node = dryRun?.targets.find(({ kind }) => kind === 'NODE')?.name ?? 'the node';
+        return `Accept the data on ${node}, and activate it`;
+      },
       meaning:
         'The services that wait start on this node with the data that it has now, even if that is none.',
     },

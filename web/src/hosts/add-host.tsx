@@ -3,6 +3,7 @@
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
+import { isLocalOnly, localOnlyWarning } from '../../../shared/local-only.ts';
 import { FindingList } from '../actions/finding-list.tsx';
 import { AdoptButton } from '../clusters/adopt-dialog.tsx';
 import { useCluster } from '../frame/cluster.ts';
@@ -131,6 +132,12 @@ export default () => {
             <InstallCommandForm onCreate={setCommand} />
           ) : (
             <>
+              {isLocalOnly(command.text) && (
+                <div className="warning" role="alert" data-code="LOCAL_ONLY">
+                  <b>{localOnlyWarning.title}</b>
+                  <p>{localOnlyWarning.remedy}. Then create a new install command.</p>
+                </div>
+              )}
               <CopyField text={command.text} label="install command" />
               <p className="quiet">
                 Works {command.hosts === 1 ? 'once' : `on ${command.hosts} machines`}, and expires in{' '}

@@ -66,7 +66,7 @@ export const CreateSwarmDialog = ({
     <ActionDialog
       action={createMultiHostSwarmAction(request, initAction, hosts, promoteError)}
       onClose={onClose}
-      isComplete={advertise.trim() !== ''}
+      incompleteReason={advertise.trim() === '' && 'Enter the address that other nodes connect to.'}
     >
       <TextField
         label="Cluster name"

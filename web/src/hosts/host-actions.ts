@@ -26,7 +26,8 @@ export const leaveSwarmAction = (request: RequestFn, hosts: readonly HostSummary
     { hosts: hosts.map(({ id }) => id), force },
     {
       title: 'Leave swarm',
-      subject: `with ${formatItemNames(hosts, 'host')}`,
+      subject: formatItemNames(hosts, 'host'),
+      question: `Make ${formatItemNames(hosts, 'host')} leave the swarm`,
       meaning: force
         ? 'Docker leaves at once. No swarm lists this host.'
         : 'Managers are demoted first. The node stays in the list as Down until you remove it.',
@@ -59,6 +60,7 @@ export const releaseHostAction = (
     {
       title: 'Release from quarantine',
       subject: name,
+      question: `Release ${name} from quarantine`,
       meaning:
         quarantine?.reason === 'KEY_USED_TWICE'
           ? 'Skep accepts the agent again. If its key was copied, revoke the host and add it again instead.'
@@ -73,7 +75,7 @@ export const revokeHostAction = (request: RequestFn, host: HostSummary): Action 
     { id: host.id },
     {
       title: 'Revoke',
-      subject: host.name,
+      subject: `the host ${host.name}`,
       meaning:
         'Skep disconnects the agent and refuses it from now on. Docker and the swarm are not affected. To use the host again, add it again.',
       confirm: getConfirmationText([host]),
@@ -87,7 +89,7 @@ export const forgetHostAction = (request: RequestFn, host: HostSummary): Action 
     { id: host.id },
     {
       title: 'Forget',
-      subject: host.name,
+      subject: `the host ${host.name}`,
       meaning: 'It disappears from the list. The audit log keeps its records.',
       confirm: getConfirmationText([host]),
     },

@@ -39,7 +39,7 @@ export const RenameDialog = ({ host, onClose }: HostDialogProps) => {
   return (
     <ActionDialog
       action={renameHostAction(useRequest(), host, newName)}
-      isComplete={newName !== '' && newName !== host.name}
+      incompleteReason={['', host.name].includes(newName) && 'Enter a new name.'}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={100} required />

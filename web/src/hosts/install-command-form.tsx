@@ -15,10 +15,10 @@ import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { useRequestState } from '../live/use-request-state.ts';
 import { usePermission } from '../session/viewer.tsx';
-import { Button } from '../ui/button.tsx';
 import { Checkbox, FoldedFields, TextField } from '../ui/field.tsx';
 import { SelectField } from '../ui/list-fields.tsx';
 import { ErrorList } from '../ui/notice.tsx';
+import { SubmitRow } from '../ui/submit-row.tsx';
 import { createLineJoin, type LineJoin, LineJoinFields, toJoinInput } from './line-join-fields.tsx';
 
 export type InstallCommand = {
@@ -63,7 +63,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
   const minutes = Math.min(chosenMinutes, maxMinutes);
   const [count, setCount] = useState('1');
   const [name, setName] = useState('');
-  const [chosenPreset, setPreset] = useState<AllowPreset>('full');
+  const [chosenPreset, setPreset] = useState<AllowPreset>('restricted');
   // A read-only host would refuse its join.
   const presets = allowPresetNames.filter((option) => !join || option !== 'read-only');
   const preset = presets.includes(chosenPreset) ? chosenPreset : 'restricted';
@@ -157,11 +157,9 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
         />
       </FoldedFields>
       <ErrorList errors={errors} />
-      <div>
-        <Button type="submit" variant="main" disabledReason={permissionError} isBusy={isBusy}>
-          Create install command
-        </Button>
-      </div>
+      <SubmitRow type="submit" variant="main" disabledReason={permissionError} isBusy={isBusy}>
+        Create install command
+      </SubmitRow>
     </form>
   );
 };

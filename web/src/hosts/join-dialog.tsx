@@ -24,6 +24,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; 
   const [labels, setLabels] = useState('');
   const [addresses, setAddresses] = useState<Readonly<Record<string, string>>>({});
   const isSingleHost = hosts.length === 1;
+  const names = formatItemNames(hosts, 'host');
   const action = createAction(
     useRequest(),
     JoinHostsDocument,
@@ -39,7 +40,8 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; 
     },
     {
       title: 'Join swarm',
-      subject: `with ${formatItemNames(hosts, 'host')}`,
+      subject: names,
+      question: `Add ${names} to ${clusters.find(({ id }) => id === cluster)?.name ?? 'the swarm'} as ${isSingleHost ? `a ${role.toLowerCase()}` : `${role.toLowerCase()}s`}`,
       meaning:
         role === 'WORKER'
           ? `${isSingleHost ? 'It runs' : 'They run'} tasks. This is what you want for nearly every host.`
@@ -47,7 +49,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; 
     },
   );
   return (
-    <ActionDialog action={action} onClose={onClose} isComplete={cluster !== ''}>
+    <ActionDialog action={action} onClose={onClose} incompleteReason={cluster === '' && 'Choose a cluster.'}>
       {clusters.length > 1 && (
         <SelectField
           label="Cluster"

@@ -89,8 +89,7 @@ const ReplaceDialog = ({ hostId, onClose, ...initial }: Props) => {
   return (
     <ActionDialog
       action={{ ...action, run: async (args) => withoutLaterSteps(await action.run(args)) }}
-      isComplete={replacementId !== ''}
-      incompleteReason="Choose the new host."
+      incompleteReason={replacementId === '' && 'Choose the new host.'}
       consentTexts={consentTexts}
       // The old node and host are removed, and their page with them.
       onStart={() => navigate(`/nodes/${replacementId}`)}

@@ -13,6 +13,7 @@ export type ServiceImpact = {
   fate: ServiceFate;
   isCertain: boolean;
   summary: string;
+  tasksStopping?: number;
   likelyNodes: readonly string[];
 };
 
@@ -55,15 +56,24 @@ const Impact = ({ row, isDataListed }: { row: Row; isDataListed: boolean }) => {
   const fate = impact && fates[impact.fate];
   const state = hasRisk(row) ? 'bad' : (fate?.state ?? 'warn');
   const showsFate = impact && fate && !notes.some(({ explainsFate }) => explainsFate);
+  // A service that only gains tasks, such as a new one, is not unaffected.
+  const onlyStarts = impact?.fate === 'UNAFFECTED' && impact.tasksStopping === 0;
+  const expectedNodes = impact?.likelyNodes.length ? `Expected on ${impact.likelyNodes.join(', ')}` : null;
   return (
     <>
-      {showsFate && (
+      {showsFate && onlyStarts && (
+        <>
+          <State is={state}>{impact.summary}</State>
+          {expectedNodes && <small>{expectedNodes}</small>}
+        </>
+      )}
+      {showsFate && !onlyStarts && (
         <>
           <State is={state}>{(!impact.isCertain && fate.uncertainLabel) || fate.label}</State>
           {!(isDataListed && impact.fate === 'LEAVES_DATA') && (
             <small>
               {impact.summary}
-              {impact.likelyNodes.length > 0 && `. Expected on ${impact.likelyNodes.join(', ')}`}
+              {expectedNodes && `. ${expectedNodes}`}
             </small>
           )}
         </>

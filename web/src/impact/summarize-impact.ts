@@ -1,6 +1,7 @@
 // Sums up the impact of an operation in a few short sentences.
+
+import { plural } from '../../../shared/wording.ts';
 import type { LiveOperation } from '../live/store.ts';
-import { plural } from '../ui/format.ts';
 
 const describeChange = (label: string, before: number | null, after: number | null): string | false =>
   before !== after && `${label}: ${Math.max(0, before ?? 0)} → ${Math.max(0, after ?? 0)}.`;
@@ -18,11 +19,18 @@ export const summarizeImpact = (
 ): string => {
   const { managersBefore, managersAfter, toleratesBefore, toleratesAfter } = impact;
   const { tasksMoving, servicesWithGap, unplaceable, standaloneContainers } = impact;
-  const interrupted = servicesWithGap?.filter((name) => foldedServices?.includes(name) ?? true);
+  // The server counts every task that needs another node, and every service that pauses, also if no node takes it.
+  const stuckTasks = (impact.services ?? []).reduce(
+    (sum, service) => sum + Math.min(service.tasksMoving, service.tasksUnplaced),
+    0,
+  );
+  const interrupted = servicesWithGap?.filter(
+    (name) => !unplaceable?.includes(name) && (foldedServices?.includes(name) ?? true),
+  );
   return [
     describeChange('Managers', managersBefore, managersAfter),
     showsTolerance && describeChange('Manager failures tolerated', toleratesBefore, toleratesAfter),
-    !foldedServices && describeCount(tasksMoving ?? 0, 'task', 'moves', 'move'),
+    !foldedServices && describeCount((tasksMoving ?? 0) - stuckTasks, 'task', 'moves', 'move'),
     !foldedServices &&
       describeCount(unplaceable?.length ?? 0, 'service', 'fits nowhere else', 'fit nowhere else'),
     interrupted &&

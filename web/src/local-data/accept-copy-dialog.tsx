@@ -29,7 +29,10 @@ export const AcceptCopyDialog = ({ service, onClose }: DataDialogProps) => {
   return (
     <ActionDialog
       action={action}
-      isComplete={to.trim() !== '' && (!hasSeveralSources || from.trim() !== '')}
+      incompleteReason={
+        (hasSeveralSources && from.trim() === '' && 'Choose the node that you copied from.') ||
+        (to.trim() === '' && 'Choose the node that you copied to.')
+      }
       onClose={onClose}
     >
       {hasSeveralSources && <NodeField {...fieldProps} label="Copied from" value={from} onChange={setFrom} />}

@@ -34,7 +34,10 @@ const createConsentTexts = (name: string, { earlier }: Copies, stops: boolean): 
         label: `Stop ${name} until ${formatHostnames(earlier)} can run it`,
         missing: `Confirm that ${name} stops.`,
       }
-    : { label: 'Use this copy despite the warnings', missing: 'Confirm the warnings first.' };
+    : {
+        label: 'Use this copy despite the warnings',
+        missing: 'Confirm that you accept the risks of this copy.',
+      };
   return { LOCAL_DATA: text, SERVICE_STOPS: text };
 };
 
@@ -74,8 +77,9 @@ const ChooseCopyDialog = ({ problem, steps, onClose }: Props): ReactNode => {
     <ActionDialog
       heading={`Which copy should ${name} use?`}
       action={action}
-      isComplete={selected !== null && !isManual}
-      incompleteReason={isManual ? 'Follow the step above first.' : 'Choose a copy.'}
+      incompleteReason={
+        (selected === null && 'Choose a copy.') || (isManual && 'Follow the step above first.')
+      }
       isConsentImplied={leavesOnlyOtherCopy}
       consentTexts={({ warnings }) =>
         createConsentTexts(

@@ -40,8 +40,7 @@ export const PinAllDialog = ({
   return (
     <ActionDialog
       action={combineActions(actions, details)}
-      isComplete={names.length > 0}
-      incompleteReason={nothingToPin}
+      incompleteReason={names.length === 0 && nothingToPin}
       onClose={onClose}
     >
       <ErrorList errors={errors} onRetry={reload} />

@@ -34,9 +34,9 @@ export const StayingData = ({
   const manualSteps = nextSteps.filter(({ flags }) => !flags);
   return (
     <>
-      <p className="impact-summary" role="alert">
-        {title}.
-      </p>
+      <div className="warning bad refusal" role="alert">
+        <b>Skep refuses this because {title}.</b>
+      </div>
       {alternative && (
         <div className="safe-ways">
           <Alternative {...alternative} />

@@ -18,7 +18,6 @@ const toBrief = (dryRun: LiveOperation): LiveOperation => {
     guards: dryRun.guards.map((guard) => ({
       ...guard,
       subjects: guard.guard === 'PROTECTED_SERVICE' ? guard.subjects : [],
-      nextSteps: [],
     })),
     warnings: dryRun.warnings.filter(needsConsent).map((risk) => ({ ...risk, subjects: [], nextSteps: [] })),
   };
@@ -29,6 +28,7 @@ const toBrief = (dryRun: LiveOperation): LiveOperation => {
 /** A refusal that cannot be overridden stays as it is. */
 export const withBriefDryRun = (action: Action): Action => ({
   ...action,
+  listOtherShownCodes: (brief) => fullDryRuns.get(brief)?.warnings.map(({ code }) => code) ?? [],
   run: async (args) => {
     const operation = await action.run(args);
     const isPossible = operation.state === 'SUCCEEDED' || operation.guards.length > 0;
@@ -63,7 +63,7 @@ export const FoldedDryRun = ({ brief, remedyProps }: { brief: LiveOperation; rem
     <div>
       {summary && <p className="impact-summary">{summary}</p>}
       <FoldedFields summary={foldedCount > 0 ? `Details: ${plural(foldedCount, 'warning')}` : 'Details'}>
-        <DryRunResult dryRun={dryRun} alternative={null} remedyProps={remedyProps} />
+        <DryRunResult dryRun={dryRun} alternative={null} remedyProps={remedyProps} listsGuards />
       </FoldedFields>
     </div>
   );

@@ -129,9 +129,11 @@ export const StartMaintenanceDialog = ({
       confirm: name,
     },
   );
-  const isComplete =
-    matchingNodes.length > 0 &&
-    [maxUnavailable, drainMinutes, backMinutes, workloadMinutes].every((item) => Number(item) >= 1);
+  const incompleteReason =
+    (matchingNodes.length === 0 &&
+      (selection === 'NODES' ? 'Select at least one node.' : 'No node matches. Change the selection.')) ||
+    (![maxUnavailable, drainMinutes, backMinutes, workloadMinutes].every((item) => Number(item) >= 1) &&
+      'Under Options, every number must be at least 1.');
   const options = {
     summary: `Options: ${maxUnavailable || 1} at a time`,
     fields: (
@@ -198,7 +200,7 @@ export const StartMaintenanceDialog = ({
       action={withBriefDryRun({ ...action, key: `${action.key} ${remedyCount}` })}
       options={options}
       renderNotice={(brief) => <FoldedDryRun brief={brief} remedyProps={remedyProps} />}
-      isComplete={isComplete}
+      incompleteReason={incompleteReason}
       onStart={() => navigate('/nodes/maintenance')}
       onClose={onClose}
     >

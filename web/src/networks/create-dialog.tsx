@@ -49,7 +49,7 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
     />
   );
   return (
-    <ActionDialog action={action} isComplete={name.trim() !== ''} onClose={onClose}>
+    <ActionDialog action={action} incompleteReason={name.trim() === '' && 'Enter a name.'} onClose={onClose}>
       <TextField label="Name" value={name} onChange={setName} spellCheck={false} required />
       {(Object.keys(optionLabels) as NetworkOption[]).map((option) => (
         <Checkbox

@@ -51,7 +51,7 @@ export const RemoveNetworkButton = ({ network }: { network: NetworkSummary }) =>
     { cluster: network.cluster.id, network: network.id },
     {
       title: 'Remove',
-      subject: network.name,
+      subject: `the network ${network.name}`,
       meaning: 'It disappears from all hosts of the swarm.',
       confirm: network.name,
     },

@@ -78,9 +78,9 @@ export const columns: readonly Column<MachineRow>[] = [
         ) : (
           is === 'off' &&
           reason && (
-            <span className="quiet w" title={reason}>
+            <q className="quiet w" title={reason}>
               {reason}
-            </span>
+            </q>
           )
         )}
       </>
@@ -91,7 +91,6 @@ export const columns: readonly Column<MachineRow>[] = [
     title: 'Role',
     cell: (row) => <span className="quiet">{getRole(row)}</span>,
     sortValue: getRole,
-    breakpoint: 'm',
   },
   {
     title: 'Tasks',
@@ -112,6 +111,7 @@ export const columns: readonly Column<MachineRow>[] = [
     cell: ({ usage }) => <UsageBar used={usage?.memoryUsedBytes} total={usage?.memoryTotalBytes ?? null} />,
     sortValue: ({ usage }) => toRatio(usage?.memoryUsedBytes, usage?.memoryTotalBytes),
     isNumber: true,
+    breakpoint: 'm',
   },
   {
     title: 'Disk',

@@ -6,8 +6,9 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
+import { formatNamesOrCount } from '../ui/format.ts';
 import { formatNodeNames } from './node-actions.ts';
-import type { NodeSummary } from './state.ts';
+import { formatLabel, type NodeSummary } from './state.ts';
 
 /** A null `value` means that the nodes have different values, which stay unchanged. */
 type LabelRow = { id: number; key: string; value: string | null; isNew: boolean };
@@ -63,11 +64,21 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]
     {
       title: 'Change labels',
       subject: `of ${formatNodeNames(nodes)}`,
-      meaning: 'Services that are placed by labels may move their tasks.',
+      meaning: [
+        set.length > 0 && `Sets ${formatNamesOrCount(set.map(formatLabel), 'label', 5)}.`,
+        remove.length > 0 && `Removes ${formatNamesOrCount(remove, 'label', 5)}.`,
+        'Services that are placed by labels may move their tasks.',
+      ]
+        .filter(Boolean)
+        .join(' '),
     },
   );
   return (
-    <ActionDialog action={action} isComplete={set.length + remove.length > 0} onClose={onClose}>
+    <ActionDialog
+      action={action}
+      incompleteReason={set.length + remove.length === 0 && 'Add, change or remove a label.'}
+      onClose={onClose}
+    >
       <div className="group">
         {rows.map(({ id, key, value, isNew }) => (
           <div key={id} className="rowfields">

@@ -178,7 +178,7 @@ export const NodeActionDialog = ({
       consentTexts={name === 'activate' || name === 'withdraw' ? undefined : consentTexts}
       renderObstacle={dataChoice.renderObstacle}
       options={hasDeadline ? drainOptions : undefined}
-      isComplete={isValid}
+      incompleteReason={!isValid && 'Under Options, enter a time limit of 1 to 1440 minutes.'}
       onStart={() => {
         if (hasDeadline) localStorage.setItem(deadlineStorageKey, minutes);
         onStart?.();

@@ -38,7 +38,6 @@ const columns: readonly Column<NodeCell>[] = [
     cell: ({ observedRole }) => (
       <span className="quiet">{observedRole === 'MANAGER' ? 'Manager' : 'Worker'}</span>
     ),
-    breakpoint: 'm',
   },
   {
     title: 'CPU',
@@ -50,6 +49,7 @@ const columns: readonly Column<NodeCell>[] = [
     title: 'Memory',
     cell: ({ usage }) => <UsageBar used={usage?.memoryUsedBytes} total={usage?.memoryTotalBytes ?? null} />,
     isNumber: true,
+    breakpoint: 'm',
   },
   {
     title: 'Disk',

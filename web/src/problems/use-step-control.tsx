@@ -1,11 +1,14 @@
 // Turns a step of a problem or finding into a control, which runs a mutation or opens a page or form.
+
 import { useLocation } from 'wouter';
+import { formatTargetNames } from '../../../shared/activity/phrase.ts';
 import { formatNamesOrCount } from '../../../shared/wording.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
 import { useCanOpenPage } from '../frame/page-guard.tsx';
 import { useHosts } from '../hosts/use-hosts.ts';
 import { useRequest } from '../live/live.tsx';
+import type { LiveOperation } from '../live/store.ts';
 import type { CheckPermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import type { StepButtonProps } from '../ui/next-steps.tsx';
@@ -25,6 +28,20 @@ type Options = Pick<StepButtonProps, 'openDialog' | 'onStart'> & {
 /** Whether the button says all about the step. A longer text may name risks. */
 export const isSelfExplanatory = ({ text, mutation, view }: ProblemStep): boolean =>
   view?.kind === 'SERVICE_LOGS' || (mutation !== null && text.length <= 36 && !/[.,] |\(/.test(text));
+
+/** A dry run reports only the tasks that stop, so it has no impact for a label that lets waiting tasks start. */
+const LabelEffect = ({ dryRun, service }: { dryRun: LiveOperation; service: string }) => {
+  const { action, state, warnings, impact, targets } = dryRun;
+  const isHarmless = state === 'SUCCEEDED' && warnings.length === 0 && !impact?.services?.length;
+  return (
+    action === 'updateNodeLabels' &&
+    isHarmless && (
+      <p className="impact-summary">
+        {service && `${service} can then run on ${formatTargetNames(targets)}. `}No running task stops.
+      </p>
+    )
+  );
+};
 
 /** @returns null if the console cannot take the step, or the viewer cannot open its page. */
 export const useStepControl = (
@@ -73,6 +90,7 @@ export const useStepControl = (
         openDialog((close) => (
           <ActionDialog
             action={action}
+            renderNotice={(dryRun) => <LabelEffect dryRun={dryRun} service={origin.subject.name} />}
             onClose={close}
             onStart={(operation) => {
               onStart?.(operation);

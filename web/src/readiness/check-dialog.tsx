@@ -54,7 +54,8 @@ const PreflightForm = ({ hosts, hostIds, onClose }: PreflightDialogProps & { hos
   };
   const action: Action = {
     title: 'Check hosts',
-    subject: `(${plural(selectedIds.length, 'host')})`,
+    subject: plural(selectedIds.length, 'host'),
+    question: `Check ${plural(selectedIds.length, 'host')}`,
     meaning:
       'Agents test the ports between them in both directions. It takes some seconds and changes nothing.',
     permission: 'host:preflight',
@@ -65,7 +66,7 @@ const PreflightForm = ({ hosts, hostIds, onClose }: PreflightDialogProps & { hos
   return (
     <ActionDialog
       action={action}
-      isComplete={selectedIds.length > 0}
+      incompleteReason={selectedIds.length === 0 && 'Select at least one host.'}
       onStart={({ id }) => navigate(`/nodes/readiness?operation=${id}`)}
       onClose={onClose}
     >

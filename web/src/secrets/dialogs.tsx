@@ -1,5 +1,7 @@
 // Dialogs that create a secret or config and rotate its value.
+
 import { useState } from 'react';
+import { isSopsEncrypted, sopsWarning } from '../../../stack-file/sops.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Checkbox, Field, FoldedFields, TextField } from '../ui/field.tsx';
@@ -52,14 +54,21 @@ const ValueField = ({
           required
         />
       </Field>
+      {isSopsEncrypted(draft.value) && (
+        <div className="warning" role="status">
+          This value {sopsWarning}.
+        </div>
+      )}
       {kind === 'secret' && <Checkbox label="Show what I type" isOn={isRevealed} onChange={setRevealed} />}
     </>
   );
 };
 
-const hasValidSize = (kind: SecretOrConfigKind, { value }: ValueDraft): boolean => {
+const findSizeError = (kind: SecretOrConfigKind, { value }: ValueDraft): string | null => {
   const size = getByteLength(value);
-  return size > 0 && size <= kindSettings[kind].maxBytes;
+  const { maxBytes } = kindSettings[kind];
+  if (size === 0) return 'Enter a value.';
+  return size > maxBytes ? `Shorten the value to ${formatBytes(maxBytes)}.` : null;
 };
 
 type LabelRow = { id: number; key: string; value: string };
@@ -85,7 +94,7 @@ export const CreateSecretOrConfigDialog = ({
   return (
     <ActionDialog
       action={action}
-      isComplete={input.name !== '' && hasValidSize(kind, draft)}
+      incompleteReason={input.name === '' ? 'Enter a name.' : findSizeError(kind, draft)}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={64} spellCheck={false} required />
@@ -149,8 +158,9 @@ export const RotateSecretOrConfigDialog = ({
   return (
     <ActionDialog
       action={isEditing ? { ...action, title: 'Save' } : action}
-      isComplete={hasValidSize(kind, { ...draft, value }) && value !== currentValue}
-      incompleteReason={value === currentValue ? 'Nothing was changed yet.' : undefined}
+      incompleteReason={
+        value === currentValue ? 'Nothing was changed yet.' : findSizeError(kind, { ...draft, value })
+      }
       onClose={onClose}
     >
       <ValueField

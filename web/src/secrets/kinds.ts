@@ -34,7 +34,7 @@ export const createSecretOrConfigAction = (
 ): Action => {
   const details = {
     title: `Create ${kind}`,
-    subject: input.name || 'new',
+    subject: input.name,
     meaning: `You cannot change a ${kind} later. To use a new value, rotate it.`,
   };
   return kind === 'secret'
@@ -82,7 +82,7 @@ export const removeSecretOrConfigAction = (
 ): Action => {
   const details = {
     title: 'Remove',
-    subject: name,
+    subject: `the ${kind} ${name}`,
     meaning: `Deletes the ${kind} and its value from the swarm. You cannot undo this.`,
     confirm: name,
   };

@@ -30,13 +30,15 @@ export const CreateServiceDialog = ({ cluster, onClose }: { cluster: string; onC
       meaning: 'What you leave empty stays at Docker’s default.',
     },
   );
-  const isComplete =
-    name.trim() !== '' && Boolean(draft.texts.image?.trim()) && Object.keys(errors).length === 0;
+  const incompleteReason =
+    (name.trim() === '' && 'Enter a name.') ||
+    (!draft.texts.image?.trim() && 'Enter an image.') ||
+    (Object.keys(errors).length > 0 && 'Correct the fields that show an error.');
   return (
     <ActionDialog
       action={action}
       aside={<ChangePreview title="What you set" changes={changes} />}
-      isComplete={isComplete}
+      incompleteReason={incompleteReason}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} spellCheck={false} required />

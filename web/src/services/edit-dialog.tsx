@@ -49,7 +49,10 @@ const EditServiceForm = ({
     <ActionDialog
       action={action}
       aside={<ChangePreview title="What changes" changes={changes} />}
-      isComplete={changes.length > 0 && Object.keys(errors).length === 0}
+      incompleteReason={
+        (Object.keys(errors).length > 0 && 'Correct the fields that show an error.') ||
+        (changes.length === 0 && 'Nothing was changed yet.')
+      }
       onClose={onClose}
     >
       <OptionFields

@@ -30,17 +30,17 @@ export const ServiceActionDialog = ({
   const replicas = new Map(
     [...replicaTexts].filter(([, text]) => /^\d+$/.test(text)).map(([id, text]) => [id, Number(text)]),
   );
-  const isComplete =
-    name !== 'scale' ||
-    (replicas.size === services.length &&
-      services.some(({ id, replicas: current }) => replicas.get(id) !== current));
+  const incompleteReason =
+    (replicas.size < services.length && 'Enter a number of tasks.') ||
+    (services.every(({ id, replicas: current }) => replicas.get(id) === current) &&
+      'Change the number of tasks.');
   return (
     <ActionDialog
       action={buildServiceAction(name, { request, services, replicas })}
-      isComplete={isComplete}
-      onStart={({ state }) => {
-        // In the other cases the default message stays, which tracks the operation that has not succeeded.
-        if (name !== 'scale' && services.length > 1 && state === 'SUCCEEDED')
+      incompleteReason={name === 'scale' && incompleteReason}
+      onStart={({ state, warnings }) => {
+        // In the other cases the default message stays, which tracks the operation that has not succeeded, or has warnings.
+        if (name !== 'scale' && services.length > 1 && state === 'SUCCEEDED' && warnings.length === 0)
           showMessage(`${pastTense[name]} ${plural(services.length, 'service')}.`);
       }}
       onClose={onClose}

@@ -71,7 +71,9 @@ export const SpecDialog = ({ service, onClose }: { service: ServiceSummary; onCl
     <ActionDialog
       action={action}
       aside={<ChangePreview title="What changes" changes={changes} />}
-      isComplete={changes.length > 0}
+      incompleteReason={
+        changes.length === 0 && (spec ? 'Nothing was changed yet.' : 'Enter the specification as JSON.')
+      }
       onClose={onClose}
     >
       <ErrorList errors={errors} />

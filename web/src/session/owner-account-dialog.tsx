@@ -19,14 +19,14 @@ export default ({ onClose }: { onClose: () => void }) => {
       permission="key:admin"
       run={async (reason) => {
         const input = { name, password, role: 'OWNER' as const, reason };
-        const { state, failure } = (await request(CreateAccountDocument, { input })).act;
-        if (state !== 'SUCCEEDED') return { result: null, failure };
+        const { act: operation } = await request(CreateAccountDocument, { input });
+        if (operation.state !== 'SUCCEEDED') return { result: null, operation };
         const error = await signIn({ name, password });
         if (error)
-          return { result: `The account was created, but signing in failed: ${error.message}`, failure };
+          return { result: `The account was created, but signing in failed: ${error.message}`, operation };
         // The open socket still belongs to the previous session.
         location.reload();
-        return { result: 'Signing you in …', failure };
+        return { result: 'Signing you in …', operation };
       }}
       renderResult={(message) => <p>{message}</p>}
       onClose={onClose}

@@ -33,7 +33,7 @@ export const useSecondFactorFields = (name: string): SecondFactorFields => {
   return { fields, input: { secret, code, currentPassword } };
 };
 
-export const SecondFactorAdded = ({ warnings }: { warnings: readonly { message: string }[] }) => (
+export const SecondFactorAdded = ({ warnings = [] }: { warnings?: readonly { message: string }[] }) => (
   <>
     <p>From now on, you sign in with your password and a code. If you lose the app, ask an admin.</p>
     {warnings.map(({ message }) => (

@@ -234,7 +234,7 @@ export const CreateChannelDialog = ({ onClose }: { onClose: () => void }) => {
         const input = { name, type, url: form.url, ...toInput(type, form), reason };
         const { channel, secret, operation } = (await request(CreateChannelDocument, { input }))
           .createNotificationChannel;
-        return { result: channel && { ...channel, secret }, failure: operation.failure };
+        return { result: channel && { ...channel, secret }, operation };
       }}
       renderResult={(channel) => <CreatedChannel channel={channel} />}
       onClose={onClose}

@@ -30,7 +30,7 @@ export const InviteDialog = ({ account, onClose }: { account: string | null; onC
         const input = { name, grants: isNew ? toGrantInputs(grants) : null, reason };
         const { link, expiresAt, operation } = (await request(InviteAccountDocument, { input }))
           .inviteAccount;
-        return { result: link && expiresAt ? { link, expiresAt } : null, failure: operation.failure };
+        return { result: link && expiresAt ? { link, expiresAt } : null, operation };
       }}
       renderResult={({ link, expiresAt }) => (
         <>

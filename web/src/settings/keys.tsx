@@ -57,7 +57,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
         const expiresAt = new Date(Date.now() + Number(days) * dayMs - 60_000).toISOString();
         const input = { name: name.trim(), grants: toGrantInputs(grants), expiresAt, reason };
         const { key, operation } = (await request(CreateApiKeyDocument, { input })).createApiKey;
-        return { result: key, failure: operation.failure };
+        return { result: key, operation };
       }}
       renderResult={(key) => (
         <>
@@ -98,7 +98,7 @@ const KeyGrantsDialog = ({ apiKey, onClose }: { apiKey: ApiKey; onClose: () => v
     },
   );
   return (
-    <ActionDialog action={action} isComplete={!error} incompleteReason={error} onClose={onClose}>
+    <ActionDialog action={action} incompleteReason={error} onClose={onClose}>
       <GrantFields grants={grants} onChange={setGrants} />
     </ActionDialog>
   );
@@ -127,7 +127,7 @@ const RevokeButton = ({ apiKey }: { apiKey: ApiKey }) => {
     { id },
     {
       title: 'Revoke',
-      subject: name,
+      subject: `the API key ${name}`,
       meaning: 'The key stops working at once, and for good.',
       confirm: name,
     },
@@ -205,8 +205,7 @@ export default () => {
       title: '',
       cell: (key) => (
         <>
-          <EditButton apiKey={key} />
-          <RevokeButton apiKey={key} />
+          <EditButton apiKey={key} /> <RevokeButton apiKey={key} />
         </>
       ),
       isNumber: true,

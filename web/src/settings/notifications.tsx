@@ -144,14 +144,14 @@ const Silences = () => {
     {},
     { topics: ['operation'], pollSeconds: 20 },
   );
-  const createEndAction = ({ id }: Silence): Action =>
+  const createEndAction = ({ id, kind, subjectName }: Silence): Action =>
     createAction(
       request,
       DeleteSilenceDocument,
       { id },
       {
         title: 'End the silence',
-        subject: '',
+        subject: kind === 'PROBLEM' ? `of “${subjectName}”` : `of the ${kind.toLowerCase()} ${subjectName}`,
         meaning: 'Problems that still exist and were not sent yet are sent now.',
       },
     );

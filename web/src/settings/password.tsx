@@ -23,8 +23,8 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
       permission="session:create"
       run={async (reason) => {
         const input = { account, password, currentPassword: current || null, reason };
-        const { state, failure } = (await request(SetPasswordDocument, { input })).act;
-        return { result: state === 'SUCCEEDED' ? true : null, failure };
+        const { act: operation } = await request(SetPasswordDocument, { input });
+        return { result: operation.state === 'SUCCEEDED' ? true : null, operation };
       }}
       renderResult={() => <p>The new password is valid now.</p>}
       onClose={onClose}

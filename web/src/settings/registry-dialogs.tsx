@@ -98,7 +98,11 @@ export const SaveRegistryDialog = ({ saved, onClose }: { saved: Registry | null;
   return (
     <ActionDialog
       action={action}
-      isComplete={login.username !== '' && passwordDraft.password !== '' && clusters.length > 0}
+      incompleteReason={
+        (login.username === '' && 'Enter a user name.') ||
+        (passwordDraft.password === '' && 'Enter a password or token.') ||
+        (clusters.length === 0 && 'Select at least one cluster.')
+      }
       onStart={({ warnings }) => {
         if (warnings.length > 0)
           showMessage(
@@ -168,7 +172,11 @@ export const RemoveRegistryDialog = ({ saved, onClose }: { saved: Registry; onCl
     details,
   );
   return (
-    <ActionDialog action={action} isComplete={clusters.length > 0} onClose={onClose}>
+    <ActionDialog
+      action={action}
+      incompleteReason={clusters.length === 0 && 'Select at least one cluster.'}
+      onClose={onClose}
+    >
       <ClusterFields
         label="Remove from"
         clusterIds={saved.clusters}

@@ -124,10 +124,11 @@ export const RepositoryDialog = ({
       }
       run={async (reason) => {
         if (current && !(await review.confirm(() => save(reason, true))))
-          return { result: null, failure: null };
+          return { result: null, operation: null };
         const saved = await save(reason);
         const { failure } = saved.operation;
-        return { result: failure ? null : saved, failure };
+        // The result shows the warnings itself, because the deploy key belongs below its warning.
+        return { result: failure ? null : saved, operation: { failure, warnings: [] } };
       }}
       renderResult={(saved) => <SavedRepository saved={saved} />}
       onClose={onClose}

@@ -59,8 +59,7 @@ export const RevokeAccessDialog = ({ holder, onClose }: { holder: Holder; onClos
   return (
     <ActionDialog
       action={action}
-      isComplete={data !== undefined}
-      incompleteReason="Skep could not list what they leave behind."
+      incompleteReason={data === undefined && 'Skep could not list what they leave behind.'}
       onClose={onClose}
     >
       <ErrorList errors={errors} onRetry={reload} />

@@ -14,18 +14,17 @@ const AddDialog = ({ onChanged, onClose }: DialogProps) => {
   const { name } = useViewer();
   const { fields, input } = useSecondFactorFields(name);
   return (
-    <OneTimeResultDialog<readonly { message: string }[]>
+    <OneTimeResultDialog<true>
       title="Add a second factor"
       text="Scan the QR code with an authenticator app, or copy the setup key into it. Your other sessions end."
       submitLabel="Add the second factor"
       permission="session:create"
       run={async (reason) => {
-        const { act } = await request(AddSecondFactorDocument, { input: { ...input, reason } });
-        const { state, warnings, failure } = act;
-        if (state === 'SUCCEEDED') onChanged();
-        return { result: state === 'SUCCEEDED' ? warnings : null, failure };
+        const { act: operation } = await request(AddSecondFactorDocument, { input: { ...input, reason } });
+        if (operation.state === 'SUCCEEDED') onChanged();
+        return { result: operation.state === 'SUCCEEDED' ? true : null, operation };
       }}
-      renderResult={(warnings) => <SecondFactorAdded warnings={warnings} />}
+      renderResult={() => <SecondFactorAdded />}
       onClose={onClose}
     >
       {fields}
@@ -45,9 +44,9 @@ const RemoveDialog = ({ onChanged, onClose }: DialogProps) => {
       permission="session:create"
       run={async (reason) => {
         const input = { code, currentPassword, reason };
-        const { state, failure } = (await request(RemoveSecondFactorDocument, { input })).act;
-        if (state === 'SUCCEEDED') onChanged();
-        return { result: state === 'SUCCEEDED' ? true : null, failure };
+        const { act: operation } = await request(RemoveSecondFactorDocument, { input });
+        if (operation.state === 'SUCCEEDED') onChanged();
+        return { result: operation.state === 'SUCCEEDED' ? true : null, operation };
       }}
       renderResult={() => <p>The second factor is removed. You can delete its entry in your app.</p>}
       onClose={onClose}

@@ -55,8 +55,8 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
       incompleteReason={findGrantsError(grants)}
       run={async (reason) => {
         const input = { name: name.trim(), password, grants: toGrantInputs(grants), reason };
-        const { state, failure } = (await request(CreateAccountDocument, { input })).act;
-        return { result: state === 'SUCCEEDED' ? name : null, failure };
+        const { act: operation } = await request(CreateAccountDocument, { input });
+        return { result: operation.state === 'SUCCEEDED' ? name : null, operation };
       }}
       renderResult={(accountName) => (
         <p>{accountName} can sign in now, with the name and the password that you chose.</p>
@@ -84,7 +84,7 @@ const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => vo
     },
   );
   return (
-    <ActionDialog action={action} isComplete={!error} incompleteReason={error} onClose={onClose}>
+    <ActionDialog action={action} incompleteReason={error} onClose={onClose}>
       <GrantFields grants={grants} onChange={setGrants} />
     </ActionDialog>
   );

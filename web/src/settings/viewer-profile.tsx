@@ -27,7 +27,7 @@ const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
         const { link, expiresAt, operation } = (
           await request(CreateSignInLinkDocument, { input: { reason } })
         ).createSignInLink;
-        return { result: link && expiresAt ? { link, expiresAt } : null, failure: operation.failure };
+        return { result: link && expiresAt ? { link, expiresAt } : null, operation };
       }}
       renderResult={({ link, expiresAt }) => (
         <>

@@ -113,7 +113,7 @@ const CreateWebhookDialog = ({ onClose }: { onClose: () => void }) => {
           reason,
         };
         const { secret, operation } = (await request(CreateWebhookDocument, { input })).createWebhook;
-        return { result: secret, failure: operation.failure };
+        return { result: secret, operation };
       }}
       renderResult={(secret) => <SigningSecret secret={secret} />}
       onClose={onClose}
@@ -155,7 +155,10 @@ const EditWebhookDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: ()
   return (
     <ActionDialog
       action={action}
-      isComplete={url.trim() !== '' && alarms.length + changes.length > 0}
+      incompleteReason={
+        (url.trim() === '' && 'Enter an address.') ||
+        (alarms.length + changes.length === 0 && 'Select at least one alarm or change.')
+      }
       onClose={onClose}
     >
       <TextField label="Address" type="url" value={url} onChange={setUrl} required />
@@ -182,7 +185,7 @@ const RotateSecretDialog = ({
       run={async (reason) => {
         const { secret, operation } = (await request(RotateWebhookSecretDocument, { input: { id, reason } }))
           .rotateWebhookSecret;
-        return { result: secret, failure: operation.failure };
+        return { result: secret, operation };
       }}
       renderResult={(secret) => <SigningSecret secret={secret} />}
       onClose={onClose}

@@ -5,7 +5,7 @@ import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { findFailedDeployment } from '../../../shared/failed-deployment.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { formatDateTime } from '../ui/format.ts';
+import { formatDateTime, plural } from '../ui/format.ts';
 import { Banner } from '../ui/notice.tsx';
 import { ServerText } from '../ui/server-text.tsx';
 import { VersionDiffDialog } from '../versions/diff-dialog.tsx';
@@ -44,6 +44,24 @@ export const OriginText = ({ cluster, opened }: { cluster: string; opened: Opene
     </>
   );
 };
+
+export const ExistingStackWarning = ({
+  cluster,
+  name,
+  serviceCount,
+}: {
+  cluster: string;
+  name: string;
+  serviceCount: number;
+}) => (
+  <div className="warning existing-stack" role="status">
+    <b>The stack {name} already exists</b>
+    <p>
+      It has {plural(serviceCount, 'service')}. Deploying changes that stack. Choose another name, or{' '}
+      <Link href={getEditorPath(cluster, name)}>edit the files of {name}</Link>.
+    </p>
+  </div>
+);
 
 export const ExportLimitations = ({ opened: { origin } }: { opened: OpenedStack }) =>
   origin.kind === 'EXPORT' &&

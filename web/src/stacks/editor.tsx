@@ -11,14 +11,16 @@ import { useClusterId } from '../frame/cluster.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import { useRequest } from '../live/live.tsx';
 import type { ApiError } from '../live/transport.ts';
+import { useServices } from '../services/use-services.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Checkbox, Choice, TextField } from '../ui/field.tsx';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
+import { SubmitRow } from '../ui/submit-row.tsx';
 import type { LineDiagnostic } from './compose-editor.tsx';
-import { ExportLimitations, OriginText, OutdatedBanner } from './editor-notices.tsx';
+import { ExistingStackWarning, ExportLimitations, OriginText, OutdatedBanner } from './editor-notices.tsx';
 import { FollowedStackNotice } from './git/source-banners.tsx';
 import type { OpenedStack } from './open-stack.ts';
 import { findLastWritten } from './open-stack.ts';
@@ -105,14 +107,25 @@ export const StackEditor = ({
   const setContent = (next: string): void =>
     update(({ files }) => ({ files: files.with(fileIndex, { name: fileName, content: next }) }));
   const missingVariable = opened.hiddenVariables.find(
-    (name) => variableDefaults.has(name) && !Object.hasOwn(source.variables, name),
+    (variable) => variableDefaults.has(variable) && !Object.hasOwn(source.variables, variable),
   );
+  const name = source.name.trim();
+  const { services } = useServices(isExisting ? undefined : cluster);
+  const runningCount = services?.filter(({ stack }) => stack === name).length ?? 0;
+  const missingInput = [
+    name === '' && 'a name',
+    source.files.every((file) => file.content.trim() === '') && 'a stack file',
+  ]
+    .filter(Boolean)
+    .join(' and ');
   const disabledReason =
     permissionError ??
+    (missingInput ? `Enter ${missingInput} first` : null) ??
     (versions[0]?.outcome === 'IN_PROGRESS' ? 'Wait until the change in progress ends, or stop it' : null) ??
     (newestVersion > baseVersion ? `First choose between version ${newestVersion} and your files` : null) ??
     (missingVariable ? `Enter ${missingVariable} first` : null) ??
-    (plan && errors.length === 0 && !isPlanning ? null : 'There must be a plan first');
+    (isPlanning ? 'Wait for the plan' : null) ??
+    (plan && errors.length === 0 ? null : 'Correct the errors in the plan first');
 
   const deploy = (): void => {
     if (!input) return;
@@ -122,8 +135,8 @@ export const StackEditor = ({
       { ...input, queue: true, rollbackOnFailure, baseVersion: isExisting ? baseVersion : null },
       {
         title: 'Deploy',
-        subject: input.stack,
-        meaning: 'Creates and changes what the plan shows. Unchanged services keep their tasks.',
+        subject: runningCount > 0 ? `over the existing stack ${input.stack}` : input.stack,
+        meaning: `Plan: ${summarizeSteps(plan?.steps ?? []).toLowerCase() || 'as shown'}. Unchanged services keep their tasks.`,
       },
     );
     openDialog((close) => (
@@ -206,6 +219,9 @@ export const StackEditor = ({
               onChange={(name) => update(() => ({ name }))}
             />
           )}
+          {runningCount > 0 && (
+            <ExistingStackWarning cluster={cluster} name={name} serviceCount={runningCount} />
+          )}
           <Section
             title="Stack file"
             text={source.files.length === 1 && opened.origin.kind === 'VERSION' && fileName}
@@ -272,18 +288,14 @@ export const StackEditor = ({
                 isRefused={!plan || plan.steps.some(({ problems }) => problems.length > 0)}
               />
             )}
-            {!plan && errors.length === 0 && !isPlanning && (
-              <p className="quiet">It appears as soon as there is a file.</p>
-            )}
+            {!plan && missingInput && <p className="quiet">It appears when the stack has {missingInput}.</p>}
             {renderOption('prune', 'Remove services that the file no longer has')}
             {isExisting && renderOption('updateImages', 'Update images whose tag has moved')}
             {isExisting && renderOption('rerunJobs', 'Run completed jobs again')}
             {renderOption('rollbackOnFailure', 'Restore the previous state if a service does not start')}
-            <div className="acts">
-              <Button variant="main" disabledReason={disabledReason} onClick={deploy}>
-                Deploy
-              </Button>
-            </div>
+            <SubmitRow variant="main" disabledReason={disabledReason} onClick={deploy}>
+              Deploy
+            </SubmitRow>
           </Section>
         </aside>
       </div>

@@ -90,7 +90,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   });
   const removeAction = createAction(request, RemoveStackDocument, input, {
     title: 'Remove',
-    subject: name,
+    subject: `the stack ${name}`,
     meaning: 'Removes its services, networks, secrets and configs. Volumes stay.',
     confirm: name,
   });

@@ -19,6 +19,9 @@ export type OpenDialog = (dialog: (close: () => void) => ReactNode) => void;
 
 const DialogContext = createContext<OpenDialog | null>(null);
 
+/** The reason in the open dialog. A dialog that opens from it starts with this reason. */
+const ReasonContext = createContext<{ current: string }>({ current: '' });
+
 type ActiveDialog = { path: string; dialog: ReactNode };
 
 export const DialogProvider = ({ children }: { children: ReactNode }) => {
@@ -26,10 +29,13 @@ export const DialogProvider = ({ children }: { children: ReactNode }) => {
   const [active, setActive] = useState<ActiveDialog | null>(null);
   const latestPath = useRef(path);
   latestPath.current = path;
+  const reason = useRef('');
   // Navigating away, such as with the browser’s back button, closes the dialog.
   const isOnCurrentPage = active?.path === path;
   useEffect(() => {
-    if (!isOnCurrentPage) setActive(null);
+    if (isOnCurrentPage) return;
+    setActive(null);
+    reason.current = '';
   }, [isOnCurrentPage]);
   const open: OpenDialog = (render) => {
     const entry: ActiveDialog = { path: latestPath.current, dialog: null };
@@ -40,7 +46,9 @@ export const DialogProvider = ({ children }: { children: ReactNode }) => {
   return (
     <DialogContext.Provider value={open}>
       {children}
-      <Suspense>{isOnCurrentPage && active.dialog}</Suspense>
+      <ReasonContext.Provider value={reason}>
+        <Suspense>{isOnCurrentPage && active.dialog}</Suspense>
+      </ReasonContext.Provider>
     </DialogContext.Provider>
   );
 };
@@ -49,6 +57,17 @@ export const useDialog = (): OpenDialog => {
   const open = useContext(DialogContext);
   if (!open) throw new Error('useDialog outside of a DialogProvider');
   return open;
+};
+
+/** The state of a dialog's reason, which is carried over when the user switches to another action. */
+export const useReasonDraft = (): [string, (reason: string) => void] => {
+  const shared = useContext(ReasonContext);
+  const [reason, setReason] = useState(shared.current);
+  // This runs after every render, so that a dialog restores its reason when it returns from a remedy.
+  useEffect(() => {
+    shared.current = reason;
+  });
+  return [reason, setReason];
 };
 
 /** In order of preference. `data-focus` marks an exception, such as the empty row below filled ones. */

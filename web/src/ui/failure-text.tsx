@@ -6,7 +6,12 @@ import { Hint } from './hint.tsx';
 import { NextStepRow } from './next-steps.tsx';
 import { ServerText } from './server-text.tsx';
 
-type Props = { failure: Finding & { code?: string; hint?: string | null }; clusterId?: string | undefined };
+type Props = {
+  failure: Finding & { code?: string; hint?: string | null };
+  clusterId?: string | undefined;
+  /** Precedes the cause, which is otherwise the heading itself. */
+  heading?: string | undefined;
+};
 
 export const SubjectList = ({
   subjects,
@@ -32,7 +37,7 @@ export const SubjectList = ({
   );
 };
 
-export const FailureText = ({ failure, clusterId }: Props) => {
+export const FailureText = ({ failure, clusterId, heading }: Props) => {
   const { code, message, title = message, subjects = [], nextSteps = [], hint } = failure;
   // Several lines are a list, such as the errors of a stack file.
   const [cause = '', ...lines] = title.split('\n').filter(Boolean);
@@ -40,9 +45,12 @@ export const FailureText = ({ failure, clusterId }: Props) => {
   const failedNames = code === 'PARTIAL' ? subjects.flatMap(({ name, detail }) => (detail ? [] : name)) : [];
   return (
     <>
-      <b>
-        <ServerText label="Error" text={cause} />
-      </b>
+      <b>{heading ?? <ServerText label="Error" text={cause} />}</b>
+      {heading && (
+        <div>
+          <ServerText label="Cause" text={cause} />
+        </div>
+      )}
       {lines.length > 0 && <p className="failure-details">{lines.join('\n')}</p>}
       {failedNames.length > 0 && <p>Failed: {formatNamesOrCount(failedNames, 'object', 8)}.</p>}
       <SubjectList subjects={subjects} clusterId={clusterId} />

@@ -136,8 +136,9 @@ export const FollowDialog = ({
   return (
     <ActionDialog
       action={action}
-      isComplete={roots.every(({ label }) => accepted.includes(label))}
-      incompleteReason="Accept what amounts to root first."
+      incompleteReason={
+        roots.some(({ label }) => !accepted.includes(label)) && 'Accept what amounts to root first.'
+      }
       onClose={onClose}
       onStart={() =>
         navigate(

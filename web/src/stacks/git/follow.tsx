@@ -16,6 +16,7 @@ import { CommitSummary } from '../../ui/commit.tsx';
 import { useDialog } from '../../ui/dialog.tsx';
 import { EmptyState, ErrorList, Loading } from '../../ui/notice.tsx';
 import { Page, Section } from '../../ui/page.tsx';
+import { SubmitRow } from '../../ui/submit-row.tsx';
 import {
   createDraft,
   type FollowDraft,
@@ -123,21 +124,19 @@ const FollowForm = ({
                 <StackPreview key={preview.stack} preview={preview} />
               ))}
             </ul>
-            <div className="acts">
-              <Button
-                variant={isCurrent ? 'main' : undefined}
-                disabledReason={
-                  isCurrent
-                    ? refused
-                      ? `${refused.stack} cannot be followed`
-                      : null
-                    : 'Show the plan again first'
-                }
-                onClick={() => openDialog((close) => <FollowDialog {...planned} onClose={close} />)}
-              >
-                Follow…
-              </Button>
-            </div>
+            <SubmitRow
+              variant={isCurrent ? 'main' : undefined}
+              disabledReason={
+                isCurrent
+                  ? refused
+                    ? `${refused.stack} cannot be followed`
+                    : null
+                  : 'Show the plan again first'
+              }
+              onClick={() => openDialog((close) => <FollowDialog {...planned} onClose={close} />)}
+            >
+              Follow…
+            </SubmitRow>
           </>
         )}
       </Section>
