@@ -1,6 +1,8 @@
 // Formats a stack deployment plan as a table, followed by its problems.
 
 import { formatValueChange, toValueChanges } from '../../shared/activity/value-changes.ts';
+import { joinNames } from '../../shared/format-names.ts';
+import { groupBy } from '../../shared/group-by.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from '../generated/documents.ts';
 import { formatHint } from './format-finding.ts';
@@ -31,10 +33,18 @@ const formatChanges = ({
     ...formatTaskCount(stops, 'end'),
   ].join('; ');
 
-const formatProblems = (step: StackStepFieldsFragment): string[] => [
-  ...step.problems.map((text) => `Error: ${formatPrefix(step)}${text}`),
-  ...(step.waits === null ? [] : [`Warning: ${formatPrefix(step)}${step.name}: ${step.waits}`]),
-];
+const formatProblems = (step: StackStepFieldsFragment): string[] =>
+  step.problems.map((text) => `Error: ${formatPrefix(step)}${text}`);
+
+/** Services that wait for the same reason share one line. */
+const formatWaits = (steps: readonly StackStepFieldsFragment[]): string[] =>
+  [...groupBy(steps, ({ waits }) => waits)].flatMap(([waits, group]) => {
+    const [first] = group;
+    if (!waits || !first) return [];
+    return group.length === 1
+      ? `Warning: ${formatPrefix(first)}${first.name}: ${waits}`
+      : `Warning: for each of ${group.length} services, ${waits}. Services: ${joinNames(group)}`;
+  });
 
 export const isDeployable = ({ steps }: Plan): boolean =>
   steps.every(({ problems }) => problems.length === 0);
@@ -50,6 +60,7 @@ export const formatStackPlan = ({ steps, refusalHint }: Pick<Plan, 'steps'> & Pa
   ]);
   const problemLines = [
     ...steps.flatMap(formatProblems),
+    ...formatWaits(steps),
     ...(refusalHint ? formatHint(refusalHint) : []),
   ].map(toSingleLine);
   return [

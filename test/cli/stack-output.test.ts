@@ -37,3 +37,15 @@ it('names only the secrets that differ', () => {
     'Secrets: shop_pw (target=pw) → shop_pw-v2 (target=pw); Configs: added shop_site; Command: a b → b a; 1 task to restart; 2 tasks to end',
   );
 });
+
+it('prints one warning for the services that wait for the same reason', () => {
+  const step = { action: 'CREATE', kind: 'SERVICE', file: null, overwrites: [], problems: [], changes: [] };
+  const waits = { a: 'all nodes lack ssd', b: null, c: 'all nodes lack ssd', d: 'no memory' };
+  const page = formatStackPlan({
+    steps: Object.entries(waits).map(([name, reason]) => ({ ...step, name, waits: reason })),
+  });
+  expect(page.match(/^Warning.*/gm)).toEqual([
+    'Warning: for each of 2 services, all nodes lack ssd. Services: a, c',
+    'Warning: d: no memory',
+  ]);
+});
