@@ -32,7 +32,7 @@ export const hasMemoryFor = (cluster: Cluster, service: Service, node: SwarmNode
   const neededBytes = getReservedBytes(getObject(service.spec, 'TaskTemplate'));
   if (neededBytes === 0) return true;
   const usedBytes = [...cluster.tasks.values()]
-    .filter(({ nodeId, state }) => nodeId === node.id && !TERMINAL_STATES.has(state))
+    .filter(({ nodeId, state }) => nodeId === node.id && state !== 'pending' && !TERMINAL_STATES.has(state))
     .reduce((sum, { spec }) => sum + getReservedBytes(spec), 0);
   return usedBytes + neededBytes <= NODE_MEMORY_BYTES;
 };

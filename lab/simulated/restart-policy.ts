@@ -52,7 +52,9 @@ export const delayStart = (
   const createdAtMs = world.clock.nowMs();
   const isDue = (): boolean => {
     const waitedMs = world.clock.nowMs() - createdAtMs;
-    return waitedMs >= delayMs && (!old || !isStopping(cluster, old) || waitedMs >= OLD_TASK_TIMEOUT_MS);
+    // A test that holds the shutdown must not race the timeout.
+    const hasTimedOut = waitedMs >= OLD_TASK_TIMEOUT_MS && !world.held.has('taskShutdown');
+    return waitedMs >= delayMs && (!old || !isStopping(cluster, old) || hasTimedOut);
   };
   task.isDelayed = true;
   runWhen(world, isDue, () => {

@@ -138,7 +138,7 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
     // On a busy machine, timers of different lengths can fire out of order.
     pullImage();
     task.isDelayed = false;
-    if (delayMs > 0 && node.spec.Availability === 'drain') reschedule(world, cluster);
+    if (waitingState === 'ready' && node.spec.Availability === 'drain') reschedule(world, cluster);
     if (isStillDesired('rejected')) {
       task.desiredState = 'shutdown';
       reschedule(world, cluster);
@@ -169,9 +169,8 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   };
   // A delay that is not this function's own ends in `delayStart`.
   const mayStart = (): boolean =>
-    !world.outages ||
     task.desiredState !== 'running' ||
-    ((delayMs > 0 || !task.isDelayed) && hasSession(world, cluster, task));
+    ((delayMs > 0 || !task.isDelayed) && (!world.outages || hasSession(world, cluster, task)));
   world.clock.after(START_MS + delayMs, () => runWhen(world, mayStart, start));
 };
 
@@ -202,13 +201,21 @@ const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: read
     for (const task of [running, surplus])
       if (task?.desiredState === 'running' && ['pending', 'new'].includes(task.state) && !task.isDropped)
         placeTask(world, cluster, service, task);
-    // The replacement starts only after the old task has stopped, unless its node is lost.
-    if (running || (!world.outages && history.some((task) => isStopping(cluster, task)))) continue;
+    if (running) continue;
+    // The replacement starts only after the old task has stopped, unless its node is lost. Swarm creates it at once,
+    // which the simulation does after a drain, and with `world.outages`.
+    const stopping = history.filter((task) => isStopping(cluster, task));
+    const drained = stopping.find(
+      ({ nodeId = '' }) => cluster.nodes.get(nodeId)?.spec.Availability === 'drain',
+    );
+    if (!world.outages && stopping.length > 0 && !drained) continue;
     const delayMs = getRestartDelayMs(service, history);
     if (delayMs === null) continue;
     const replacement = createTask(world, cluster, service, slot);
-    if (world.outages) delayStart(world, cluster, replacement, delayMs, history.at(-1));
-    placeTask(world, cluster, service, replacement, world.outages ? 0 : delayMs);
+    const predecessor = world.outages ? history.at(-1) : drained;
+    const isDelayed = world.outages !== undefined || drained !== undefined;
+    if (isDelayed) delayStart(world, cluster, replacement, delayMs, predecessor);
+    placeTask(world, cluster, service, replacement, isDelayed ? 0 : delayMs);
   }
 };
 
@@ -238,12 +245,19 @@ const replaceDisplacedTasks = (world: World, cluster: Cluster, service: Service,
 
 const fillNodes = (world: World, cluster: Cluster, service: Service, tasks: readonly Task[]): void => {
   for (const node of cluster.nodes.values()) {
-    // Swarm would list a pending task for a node without enough memory.
-    if (!canStartOn(service, node) || !hasMemoryFor(cluster, service, node)) continue;
+    if (!canStartOn(service, node)) continue;
     const history = tasks.filter((task) => task.nodeId === node.id);
+    const startIfItFits = (task: Task, delayMs = 0): void => {
+      task.nodeId = node.id;
+      if (hasMemoryFor(cluster, service, node)) startTask(world, cluster, task, node, delayMs);
+      else if (task.error === '')
+        setTaskState(world, cluster, task, 'pending', task.message, 'insufficient resources on 1 node');
+    };
+    const pending = history.find((task) => task.desiredState === 'running' && task.state === 'pending');
+    if (pending) startIfItFits(pending);
     if (history.some((task) => task.desiredState === 'running' || isStopping(cluster, task))) continue;
     const delayMs = getRestartDelayMs(service, history);
-    if (delayMs !== null) startTask(world, cluster, createTask(world, cluster, service, 0), node, delayMs);
+    if (delayMs !== null) startIfItFits(createTask(world, cluster, service, 0), delayMs);
   }
 };
 

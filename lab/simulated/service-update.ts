@@ -15,8 +15,6 @@ const getMonitorMs = (service: Service, name: 'UpdateConfig' | 'RollbackConfig')
   return monitor === 0 ? MONITOR_MS : monitor / 1e6;
 };
 
-/** In the simulation, a change of these fields does not replace a task that may still run on its node. */
-const placementFields = new Set(['Placement', 'Resources']);
 /** The engine compares decoded specs, so neither the order of keys nor a null or a missing counter matters. */
 const toCanonical = (_: string, value: unknown): unknown =>
   isJsonObject(value)
@@ -26,14 +24,19 @@ const toCanonical = (_: string, value: unknown): unknown =>
           .sort(([a], [b]) => (a < b ? -1 : 1)),
       )
     : value;
+/** Clients differ in whether they send empty limits and reservations. */
+const toResourcesKey = (template: JsonObject): number[] =>
+  ['Limits', 'Reservations'].flatMap((kind) =>
+    ['NanoCPUs', 'MemoryBytes', 'Pids'].map((name) =>
+      getNumber(getObject(getObject(template, 'Resources'), kind), name),
+    ),
+  );
 const comparisonKeys = new WeakMap<JsonObject, string>();
+/** A change of the placement does not replace a task that may still run on its node. */
 const toComparisonKey = (template: JsonObject): string => {
   const key =
     comparisonKeys.get(template) ??
-    JSON.stringify(
-      Object.fromEntries(Object.entries(template).filter(([name]) => !placementFields.has(name))),
-      toCanonical,
-    );
+    JSON.stringify({ ...template, Placement: null, Resources: toResourcesKey(template) }, toCanonical);
   comparisonKeys.set(template, key);
   return key;
 };
@@ -191,12 +194,9 @@ const handleUpdateFailure = (
   );
 };
 
-const toSchedulingKey = (spec: JsonObject): string => {
-  const template = getObject(spec, 'TaskTemplate');
-  return toPlacementKey(template) + JSON.stringify(getObject(template, 'Resources'), toCanonical);
-};
+const toSchedulingKey = (spec: JsonObject): string => toPlacementKey(getObject(spec, 'TaskTemplate'));
 
-/** Swarm replaces a task without a node if its placement or resources change. The simulation reuses the task. */
+/** Swarm replaces a task without a node if its placement changes. The simulation reuses the task. */
 const renewWaitingTasks = (service: Service, tasks: readonly Task[]): void => {
   if (toSchedulingKey(service.spec) === toSchedulingKey(service.previousSpec ?? {})) return;
   for (const task of tasks.filter(({ nodeId }) => nodeId === undefined)) {

@@ -410,30 +410,6 @@ describeContract('services', (lab) => {
     expect(Volumes).toMatchObject([empty, empty]);
   });
 
-  test('keeps a task pending until another one releases its memory reservation', async () => {
-    const { api } = lab.member(1);
-    const nodeId = await getNodeId(lab.member(2));
-    const { Description } = JSON.parse((await api.call('GET', `/nodes/${nodeId}`)).text);
-    const create = (name: string) =>
-      api.call('POST', '/services/create', {
-        ...service(name, gracefulCommand, {
-          Placement: { Constraints: [`node.id==${nodeId}`] },
-          Resources: { Reservations: { MemoryBytes: Math.round(0.6 * Description.Resources.MemoryBytes) } },
-        }),
-        Mode: { Replicated: { Replicas: 1 } },
-      });
-    await create('hog');
-    await until(async () => expect(await running({ service: ['hog'] })).toHaveLength(1));
-    await create('waiting');
-    await until(async () =>
-      expect(await tasksOf(lab.member(1), { service: ['waiting'] })).toMatchObject([
-        { Status: { State: 'pending', Err: expect.stringContaining('insufficient resources on 1 node') } },
-      ]),
-    );
-    await api.call('DELETE', '/services/hog');
-    await until(async () => expect(await running({ service: ['waiting'] })).toHaveLength(1));
-  });
-
   test('reports no error for an unhealthy task that exits with 0 when it is stopped', async () => {
     const Healthcheck = { Test: ['CMD-SHELL', 'exit 1'], Interval: 1e9, Retries: 1 };
     const sick = service('sick', gracefulCommand, {

@@ -79,7 +79,7 @@ const listRestarts = (deps: PinHoldDeps, { id: cluster, nodes }: Cluster, servic
   const open = deps.operations().listOpen();
   if (open.some(({ locks }) => locks.includes(getServiceLock(service.id)))) return [];
   const reason = restart.isStranded
-    ? 'it was changed while its pin was held, so Docker no longer tried to start its task'
+    ? 'it was changed while it waited for its pinned node, so Docker no longer tried to start its task'
     : 'the hold of its pin used up a restart attempt';
   return [
     {

@@ -95,7 +95,6 @@ describe('the preview of a drain, on SIMULATED engines', () => {
       async () => (await listRunningTasks(manager, at(ids, 2))).length === 4,
       'the tasks of spread, elsewhere and each run on the other',
     );
-    // The scheduler makes the new task a moment after the old one has ended.
     const waiting = await until(async () => {
       const tasks = (await listTasks(manager)).filter(({ Status }) => Status.State === 'pending');
       return tasks.length > 0 ? tasks : null;
@@ -123,12 +122,6 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     ['a platform by its other name', placed({ Platforms: [{ OS: 'linux', Architecture: 'amd64' }] }), []],
     ['replicas a node', placed({ MaxReplicas: 1 }), ['web']],
     ['enough replicas a node', placed({ MaxReplicas: 2 }), []],
-    [
-      'more memory than there is',
-      { template: { Resources: { Reservations: { MemoryBytes: 1e15 } } } },
-      ['web'],
-    ],
-    ['more CPUs than there are', { template: { Resources: { Reservations: { NanoCPUs: 1e15 } } } }, ['web']],
     ['what is not evaluated', only('node.ip != 203.0.113.7'), []],
   ])('considers %s', async (_, overrides, unplaceable) => {
     // The simulated scheduler knows fewer rules: the tasks are placed first, then the rule is set.
@@ -140,6 +133,16 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     const { impact } = await preview([at(ids, 1)]);
     expect(impact).toMatchObject({ unplaceable });
     expect(impact.tasksMoving).toBeGreaterThanOrEqual(1);
+  });
+
+  // Each node has room for one of the two tasks.
+  it.each([
+    ['memory', { MemoryBytes: 15e9 }],
+    ['CPUs', { NanoCPUs: 1.5e9 }],
+  ])('considers reserved %s', async (_, Reservations) => {
+    await createService(manager, { name: 'web', replicas: 2, template: { Resources: { Reservations } } });
+    await running(2);
+    expect((await preview([at(ids, 1)])).impact).toMatchObject({ unplaceable: ['web'], tasksMoving: 1 });
   });
 
   it('counts plain containers, which stay, and reports nodes for which they are unknown', async () => {

@@ -44,6 +44,12 @@ describe(`a service that is changed while it waits for a node, on ${enginesLabel
     await skep(`service pin ${name}`);
     return at(await swarm.findWorkers(name), 0);
   };
+  /** Skep restarts a stranded task of a pinned service by itself, but not one with the user's own constraint. */
+  const deployConstrained = async (): Promise<string> => {
+    const home = at(swarm.workers, 0);
+    await deploy(database('1', { placement: { constraints: [`node.hostname==${home}`] } }), withVolume);
+    return home;
+  };
   const waitUntilPending = () =>
     until(async () => {
       const { service: found } = await swarm.system.graphql(
@@ -159,8 +165,14 @@ describe(`a service that is changed while it waits for a node, on ${enginesLabel
     await swarm.waitUntilOn(name, home);
   });
 
-  it('is named as the cause after a change with docker', async () => {
+  it('is restarted after a change with docker if it is pinned', async () => {
     const home = await deployPinned();
+    await whileDrained(home, labelWithDocker);
+    await swarm.waitUntilOn(name, home);
+  });
+
+  it('is named as the cause after a change with docker', async () => {
+    const home = await deployConstrained();
     await whileDrained(home, labelWithDocker);
     const { nextStep } = await waitForCause();
     expect(nextStep.command).toBe(`skep service update --force ${name}`);
@@ -214,7 +226,7 @@ describe(`a service that is changed while it waits for a node, on ${enginesLabel
   });
 
   it('is restarted by a maintenance after a change with docker, which can still be rolled back', async () => {
-    const home = await deployPinned();
+    const home = await deployConstrained();
     const maintenance = swarm.run('rollMaintenance', { nodes: [home], graceful: true });
     await waitUntilPending();
     await labelWithDocker();

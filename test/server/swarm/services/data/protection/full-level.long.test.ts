@@ -101,8 +101,6 @@ describe('with one manager', () => {
   it('refuses to drain the last node of a service, and the summary of an override names it', async () => {
     await createWebService('app');
     await swarm.succeed('drainNodes', select(home));
-    // Swarm creates the replacement as it stops the old task. A simulated engine has no task for a moment.
-    await swarm.waitForTasks('app', other);
     await expectRefusalOnlyIfFull('drainNodes', select(other), 'PROTECTED_SERVICE');
     await swarm.waitForTasks('app', other);
     const { id } = await swarm.succeed('drainNodes', {
