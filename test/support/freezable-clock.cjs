@@ -4,13 +4,19 @@ const { existsSync } = require('node:fs');
 const file = process.env.TEST_FROZEN_CLOCK_FILE ?? '';
 const readDate = Date.now;
 const readMonotonic = performance.now.bind(performance);
-/** @type {{ date: number, monotonic: number } | null} */
+/** @type {{ startDate: number, date: number, monotonic: number } | null} */
 let frozen = null;
 let hasTicked = false;
+let lagMs = 0;
 
 /** The time stands still from the first reading after the file appeared. */
 const readFrozen = () => {
-  frozen = existsSync(file) ? (frozen ?? { date: readDate(), monotonic: readMonotonic() }) : null;
+  if (existsSync(file))
+    frozen ??= { startDate: readDate(), date: readDate(), monotonic: readMonotonic() - lagMs };
+  else if (frozen) {
+    lagMs = Math.min(lagMs + frozen.date - frozen.startDate, readMonotonic() - frozen.monotonic);
+    frozen = null;
+  }
   return frozen;
 };
 Date.now = () => {
@@ -25,4 +31,4 @@ Date.now = () => {
   }
   return time.date;
 };
-performance.now = () => readFrozen()?.monotonic ?? readMonotonic();
+performance.now = () => readFrozen()?.monotonic ?? readMonotonic() - lagMs;

@@ -9,7 +9,8 @@ import type { Clock } from '../../shared/clock.ts';
  * deadline or grace period ends. Timers keep running, because requests depend on them.
  *
  * The date still gains a millisecond in each turn of the event loop that reads it: the server orders commands and reads by
- * their dates, and would take its own changes for external ones if all were equal.
+ * their dates, and would take its own changes for external ones if all were equal. Durations lose these milliseconds
+ * afterwards, or a wait for a deadline could end before that date.
  */
 export type WithFrozenClock = <T>(action: () => Promise<T>) => Promise<T>;
 
@@ -17,6 +18,7 @@ export type WithFrozenClock = <T>(action: () => Promise<T>) => Promise<T>;
 export const createFreezableClock = (clock: Clock): { clock: Clock; withFrozenClock: WithFrozenClock } => {
   let frozen: { dateMs: number; monotonicMs: number } | null = null;
   let hasTicked = false;
+  let lagMs = 0;
   const now = (): Date => {
     if (!frozen) return clock.now();
     if (!hasTicked) {
@@ -32,13 +34,16 @@ export const createFreezableClock = (clock: Clock): { clock: Clock; withFrozenCl
     clock: {
       ...clock,
       now,
-      monotonicMs: () => frozen?.monotonicMs ?? clock.monotonicMs(),
+      monotonicMs: () => frozen?.monotonicMs ?? clock.monotonicMs() - lagMs,
     },
     withFrozenClock: async (action) => {
-      frozen = { dateMs: clock.now().getTime(), monotonicMs: clock.monotonicMs() };
+      const startMs = clock.now().getTime();
+      const time = { dateMs: startMs, monotonicMs: clock.monotonicMs() - lagMs };
+      frozen = time;
       try {
         return await action();
       } finally {
+        lagMs = Math.min(lagMs + time.dateMs - startMs, clock.monotonicMs() - time.monotonicMs);
         frozen = null;
       }
     },
