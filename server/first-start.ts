@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { fullAccessNotice } from '../shared/allow-presets.ts';
+import type { MutationName } from '../shared/generated/mutations.ts';
 import { quoteForShell, sh } from '../shared/shell-quote.ts';
 import type { Accounts } from './access/accounts.ts';
 import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
@@ -16,7 +17,6 @@ import type { Config } from './config/config.ts';
 import { type BackupHistory, backupReportSchema } from './features/admin/backup/history.ts';
 import type { BackupSchedule } from './features/admin/backup/schedule.ts';
 import type { BackupStatusResponse, OwnerResponse } from './install/local-responses.ts';
-import type { MutationRequest } from './operations/mutation.ts';
 import type { OperationResponse, Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';
@@ -97,7 +97,8 @@ const removeSecondFactorSchema = setPasswordSchema.pick({ account: true });
 /** The audit log shows the change as an operation of the server itself. */
 const changeAccount = async (
   { operations }: Deps,
-  { mutation, input }: MutationRequest,
+  mutation: MutationName,
+  input: Record<string, unknown>,
 ): Promise<OperationResponse> => {
   const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
   const response = await operations.perform(requester, mutation, input);
@@ -111,8 +112,12 @@ const changeAccount = async (
   return response;
 };
 
-const resetCredential = async (deps: Deps, request: MutationRequest): Promise<object> => ({
-  account: (await changeAccount(deps, request)).operation.targets[0]?.name,
+const resetCredential = async (
+  deps: Deps,
+  mutation: MutationName,
+  input: Record<string, unknown>,
+): Promise<object> => ({
+  account: (await changeAccount(deps, mutation, input)).operation.targets[0]?.name,
 });
 
 const ensureOwnerSchema = z.object({ name: z.string().optional() });
@@ -126,11 +131,11 @@ const ensureOwner = async (
   const { accounts, consoleUrl, pin } = deps;
   const response = { consoleUrl, pin, hasOwner: deps.principals.hasOwner(), invitation: null };
   if (response.hasOwner || name === undefined) return response;
-  const { secret } = await changeAccount(deps, { mutation: 'inviteAccount', input: { name, role: 'owner' } });
+  const { secret } = await changeAccount(deps, 'inviteAccount', { name, role: 'owner' });
   for (const account of accounts.list()) {
     const isUnused = account.createdById === systemActor.id && !account.hasPassword;
     if (isUnused && includesOwner(account.grants) && account.name !== name)
-      await changeAccount(deps, { mutation: 'deleteAccount', input: { account: account.id } });
+      await changeAccount(deps, 'deleteAccount', { account: account.id });
   }
   const { invitation, expiresAt } = invitationSchema.parse(secret);
   const link = formatInvitationLink(consoleUrl, invitation);
@@ -151,10 +156,9 @@ const waitForScheduledBackup = async ({ backups }: Deps): Promise<BackupStatusRe
 export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
   const handlers = {
     'sign-in-link': () => createOwnerLink(deps),
-    'set-password': (body: unknown) =>
-      resetCredential(deps, { mutation: 'setPassword', input: setPasswordSchema.parse(body) }),
+    'set-password': (body: unknown) => resetCredential(deps, 'setPassword', setPasswordSchema.parse(body)),
     'remove-second-factor': (body: unknown) =>
-      resetCredential(deps, { mutation: 'removeSecondFactor', input: removeSecondFactorSchema.parse(body) }),
+      resetCredential(deps, 'removeSecondFactor', removeSecondFactorSchema.parse(body)),
     'ensure-owner': (body: unknown) => ensureOwner(deps, ensureOwnerSchema.parse(body)),
     'wait-for-backup': () => waitForScheduledBackup(deps),
     'record-backup': async (body: unknown) => {

@@ -23,7 +23,7 @@ const releasedUnitHashes = [
 const addHeader = (body: string): string =>
   `# Written by skep-server install, which keeps this file once you edit it. sha256:${hash('sha256', body)}\n${body}`;
 
-export const isEdited = (text: string): boolean =>
+const isEdited = (text: string): boolean =>
   text !== addHeader(text.slice(text.indexOf('\n') + 1)) &&
   !releasedUnitHashes.includes(hash('sha256', text));
 

@@ -200,7 +200,12 @@ export const StackPlanView = ({
       {warnings.map(({ file, line, path, title, nextSteps }) => (
         <div key={`${file} ${line} ${path} ${title}`} className="warning">
           {formatLine(file, line)}
-          {path && <code>{path}</code>} <ServerText text={title} />
+          {path && (
+            <>
+              <code>{path}</code>:
+            </>
+          )}{' '}
+          <ServerText text={title} />
           {nextSteps
             .filter(({ flags }) => !flags)
             .map((step) => (
