@@ -10,8 +10,8 @@ import type { InstallPlan } from './plan.ts';
 
 /** A dry run also prints the files, except the unit, which has nothing of this machine. */
 export const formatFileChange = (file: FileChange, isDryRun: boolean): string => {
-  const { path, action, text } = file;
-  if (action === 'keep') return `${isDryRun ? 'Would keep' : 'Kept'} ${path}, because it has your edits.`;
+  const { path, kind, text } = file;
+  if (kind === 'keep') return `${isDryRun ? 'Would keep' : 'Kept'} ${path}, because it has your edits.`;
   if (!needsWrite(file)) return `${path} is up to date.`;
   if (!isDryRun) return `Wrote ${path}`;
   const lines = path === unitPath ? [] : text.split('\n').filter((line) => /^\w/.test(line));

@@ -6,7 +6,7 @@ import { syncPath } from '../../shared/sync-path.ts';
 
 export type FileChange = {
   path: string;
-  action: 'create' | 'update' | 'unchanged' | 'keep';
+  kind: 'create' | 'update' | 'unchanged' | 'keep';
   /** What the file contains afterwards. */
   text: string;
   mode: number;
@@ -30,12 +30,12 @@ const isEdited = (text: string): boolean =>
 /** @param current null if the file does not exist. */
 export const planFile = (path: string, current: string | null, body: string, mode: number): FileChange => {
   const text = addHeader(body);
-  if (current === null) return { path, action: 'create', text, mode };
-  if (isEdited(current)) return { path, action: 'keep', text: current, mode };
-  return { path, action: current === text ? 'unchanged' : 'update', text, mode };
+  if (current === null) return { path, kind: 'create', text, mode };
+  if (isEdited(current)) return { path, kind: 'keep', text: current, mode };
+  return { path, kind: current === text ? 'unchanged' : 'update', text, mode };
 };
 
-export const needsWrite = ({ action }: FileChange): boolean => action === 'create' || action === 'update';
+export const needsWrite = ({ kind }: FileChange): boolean => kind === 'create' || kind === 'update';
 
 /** Returns null if the file does not exist. */
 export const readOptionalFile = (path: string): string | null => {

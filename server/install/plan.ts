@@ -158,6 +158,6 @@ export const planInstallation = (
     previousEnvironment,
     environment,
     certificate,
-    pendingEdits: hasOptions && settings.action === 'keep' ? listPendingEdits(options, environment) : [],
+    pendingEdits: hasOptions && settings.kind === 'keep' ? listPendingEdits(options, environment) : [],
   };
 };

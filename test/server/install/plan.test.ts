@@ -19,7 +19,7 @@ const install = (options, current = blank) => {
   const [settings, unitText, dropIn] = plan(options, current).files.map(({ text }) => text);
   return { ...current, settings, unit: unitText, dropIn };
 };
-const listActions = ({ files }) => files.map(({ action }) => action);
+const listKinds = ({ files }) => files.map(({ kind }) => kind);
 const edit = (installation, file, line) => ({ ...installation, [file]: `${installation[file]}${line}\n` });
 
 const firstInstallations = [
@@ -50,7 +50,7 @@ describe.each(firstInstallations)('an installation with %s', (_, options, config
   it('has valid settings', () => {
     const first = plan(options);
     expect(readConfig(first.environment)).toMatchObject({ ...config, backupDir: '/var/lib/skep-backups' });
-    expect(listActions(first)).toEqual(['create', 'create', 'create']);
+    expect(listKinds(first)).toEqual(['create', 'create', 'create']);
     expect(listPlanWarnings(first)).toEqual([]);
     expect(first.files[2].text.includes('CAP_NET_BIND_SERVICE')).toBe(config.port === 443);
   });
@@ -61,14 +61,14 @@ describe.each(firstInstallations)('an installation with %s', (_, options, config
     ['no option', {}],
   ])('stays as it is after a repeat with %s', (_, repeated) => {
     const second = plan(repeated, install(options));
-    expect(listActions(second)).toEqual(['unchanged', 'unchanged', 'unchanged']);
+    expect(listKinds(second)).toEqual(['unchanged', 'unchanged', 'unchanged']);
     expect(listPlanWarnings(second)).toEqual([]);
   });
 
   it('keeps further settings without a warning', () => {
     const edited = edit(install(options), 'settings', 'SKEP_MAX_BACKUPS=30');
     const second = plan(options, edited);
-    expect(second.files[0]).toMatchObject({ action: 'keep', text: edited.settings });
+    expect(second.files[0]).toMatchObject({ kind: 'keep', text: edited.settings });
     expect(listPlanWarnings(second)).toEqual([]);
   });
 });
@@ -107,7 +107,7 @@ describe('a repeat with other options', () => {
   it('lists the edits that an edited settings file needs, and accepts them', () => {
     const edited = edit(install({ url }), 'settings', 'SKEP_MAX_BACKUPS=30');
     const { pendingEdits, files } = plan({ tls: certificate }, edited);
-    expect(listActions({ files })).toEqual(['keep', 'unchanged', 'unchanged']);
+    expect(listKinds({ files })).toEqual(['keep', 'unchanged', 'unchanged']);
     expect(pendingEdits).toEqual([
       'remove SKEP_TLS',
       'set SKEP_TLS_CERT=/run/skep/tls-cert.pem',
@@ -127,12 +127,12 @@ describe('an installation by hand', () => {
 
   it('needs no option, and gets the current unit and scheduled backups', () => {
     const upgrade = plan({}, byHand);
-    expect(listActions(upgrade)).toEqual(['keep', 'update', 'create']);
+    expect(listKinds(upgrade)).toEqual(['keep', 'update', 'create']);
     expect(upgrade.files[2].text).toContain('StateDirectory=skep-backups');
   });
 
   it('keeps an edited unit', () => {
-    expect(listActions(plan({}, edit(byHand, 'unit', 'Alias=skep.service')))).toEqual([
+    expect(listKinds(plan({}, edit(byHand, 'unit', 'Alias=skep.service')))).toEqual([
       'keep',
       'keep',
       'create',
