@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import * as z from 'zod';
@@ -14,6 +14,7 @@ import { recipientListSchema } from './features/admin/backup/recipients.ts';
 import { restoreBackup } from './features/admin/backup/restore.ts';
 import { verifyBackup } from './features/admin/backup/verify.ts';
 import { assertExistingKeyMatches } from './features/admin/startup/check-key.ts';
+import { privateDataFolder, systemdDataFolder, unitPath } from './install/paths.ts';
 import { validateAddress } from './platform/database/postgres/addresses.ts';
 import { print, printToStderr } from './platform/print.ts';
 import { version } from './version.ts';
@@ -123,7 +124,11 @@ export const runRestore = async (
   if (previousContentDir !== null) print(`The previous files are in ${previousContentDir}.`);
   if (process.getuid?.() === 0 && statSync(data).uid === 0)
     print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
-  print(formatNextSteps(data, pendingRevocations, maySuspendEnrolments));
+  const isSystemdFolder = [systemdDataFolder, privateDataFolder].includes(data) && existsSync(unitPath);
+  const startCommand = isSystemdFolder
+    ? 'systemctl start skep-server'
+    : sh`SKEP_DATA_DIR=${data} skep-server`;
+  print(formatNextSteps(data, startCommand, pendingRevocations, maySuspendEnrolments));
 };
 
 export const runMove = async (

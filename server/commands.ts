@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
 import { getErrorMessage } from '../shared/error-message.ts';
@@ -10,6 +10,7 @@ import { sh } from '../shared/shell-quote.ts';
 import { sendLocalRequest } from './api/local-requests.ts';
 import { type BackupOptions, runBackup, runMove, runRestore } from './backup-commands.ts';
 import { BackupError } from './features/admin/backup/backup-error.ts';
+import { serverKeyFileName } from './features/admin/backup/data-folder.ts';
 import { prepareFreshStart } from './features/admin/startup/fresh-start.ts';
 import { addInstallAction } from './install/command.ts';
 import { systemdDataFolder } from './install/paths.ts';
@@ -25,7 +26,8 @@ const linkResponseSchema = z.object({ link: z.string() });
 /** Hints print these commands without `--data`, and a shell lacks the SKEP_DATA_DIR that the systemd unit sets. */
 const findServerFolder = (data: string, command: Command): string =>
   command.getOptionValueSource('data') === 'default' &&
-  !existsSync(data) &&
+  // The demo of a checkout also creates ./data, without a server directly in it.
+  !existsSync(join(data, serverKeyFileName)) &&
   // The folder is a link that only root can follow.
   lstatSync(systemdDataFolder, { throwIfNoEntry: false })
     ? systemdDataFolder
@@ -98,7 +100,7 @@ export const createProgram = (migrations: string): Command => {
   const databaseOption = (): Option =>
     new Option('--database <address>', 'the server’s PostgreSQL, if it uses one').env('SKEP_DATABASE');
   const serverFolderOption = (): Option =>
-    dataFolderOption().default('data', `./data if it exists, otherwise ${systemdDataFolder}`);
+    dataFolderOption().default('data', `./data if a server uses it, otherwise ${systemdDataFolder}`);
 
   addCommand(
     'start',
@@ -113,8 +115,8 @@ export const createProgram = (migrations: string): Command => {
       'set up or upgrade the server under systemd',
       'Writes the settings and the systemd unit, schedules daily backups, starts the server, and invites its owner. Run it as root. Run it again after an upgrade: it then makes a backup first, keeps the files that you edited and the options that you leave out, and restarts the server.',
       [
-        'skep-server install --url https://skep.example.org:4000 --owner alice',
-        'skep-server install --url https://skep.example.org --owner alice --behind-proxy',
+        'skep-server install --url https://skep.example.org:4000 --owner sam',
+        'skep-server install --url https://skep.example.org --owner sam --behind-proxy',
         'skep-server install --cert fullchain.pem --key privkey.pem',
         'skep-server install',
       ],
@@ -136,7 +138,7 @@ export const createProgram = (migrations: string): Command => {
       '--to <file>',
       'save to this file, usually .tar.gz; to this folder, with the time as file name; or with - to standard output, for example to encrypt it',
     )
-    .addOption(dataFolderOption())
+    .addOption(serverFolderOption())
     .addOption(databaseOption())
     .addOption(
       new Option('--verify <file>', 'check an existing backup instead of creating one').conflicts('to'),
@@ -149,7 +151,9 @@ export const createProgram = (migrations: string): Command => {
     .option(...identityOption)
     .option('--force', 'replace the file if it exists')
     .addOption(new Option('--scheduled').hideHelp())
-    .action((options: BackupOptions, command: Command) => runBackup(options, command, migrations));
+    .action((options: BackupOptions, command: Command) =>
+      runBackup({ ...options, data: findServerFolder(options.data, command) }, command, migrations),
+    );
   addCommand(
     'restore',
     'restore a backup',

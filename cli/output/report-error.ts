@@ -42,7 +42,7 @@ const getConnectionHint = (code: string): string | null => {
   if (code === 'PROXY_FAILED')
     return 'Check HTTPS_PROXY or HTTP_PROXY, and that the proxy allows CONNECT to this port. To connect directly, add the server to NO_PROXY';
   if (code === 'PIN_MISMATCH')
-    return 'The key was not sent. Compare the fingerprint with the one that the server logs at its start. If they are equal, save it: skep context update NAME --pin PIN';
+    return 'The key was not sent. Compare the fingerprint with the one that the server logs at its start. If they are equal, save it: skep context update NAME --pin PIN. If the server now has a certificate from a CA, use --pin none';
   if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(code))
     return 'The server’s certificate is signed by itself or by an unknown CA. Save its fingerprint, which the server logs at its start, or a copy of tls-certificate.pem from its data folder: skep context update NAME --pin PIN_OR_FILE. Without a context, set SKEP_SERVER_PIN. For your own CA, run: export NODE_EXTRA_CA_CERTS=/path/to/ca.pem';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')

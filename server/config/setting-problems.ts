@@ -4,6 +4,8 @@ import { suggestName } from '../../shared/similar-names.ts';
 
 /** The description never includes the value, which can be secret. */
 export const describeSettingIssue = (issue: z.core.$ZodIssue): string => {
+  // A boolean setting accepts a dozen spellings.
+  if (issue.code === 'invalid_value' && issue.values.includes('enabled')) return 'use true or false';
   if (issue.code === 'invalid_value') return `use ${issue.values.join(' or ')}`;
   if (issue.code === 'invalid_type' && issue.expected === 'number') return 'use a number';
   if (issue.code === 'too_small')

@@ -54,7 +54,7 @@ export const checkProgram = (program: string, minNodeMajor: number): void => {
   const obstacle = findObstacle(file);
   if (obstacle)
     throw new Error(
-      `this program is ${file}, but ${obstacle}. Install its package for the whole system: umask 022; npm install --global --prefix /usr/local PACKAGE`,
+      `this program is ${file}, but ${obstacle}. Install its packages for the whole system, in the checkout: umask 022; npm install --global --prefix /usr/local ./dist/npm/skep-server-*.tgz ./dist/npm/skep-[0-9]*.tgz`,
     );
   const installed = findProgram('skep-server');
   if (installed !== undefined && realpathSync(installed) === file) return;

@@ -1,10 +1,9 @@
 // Finds what would keep the server from starting, or users from reaching it, before the installer changes anything.
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createServer, isIP } from 'node:net';
-import { createSecureContext } from 'node:tls';
 import { getErrorMessage } from '../../shared/error-message.ts';
 import { isLoopbackHost } from '../../shared/loopback.ts';
 import { sh } from '../../shared/shell-quote.ts';
@@ -40,18 +39,33 @@ export const checkPort = async ({ host, port, behindProxy }: Config): Promise<vo
   await once(probe.close(), 'close');
 };
 
-/** @throws Error if clients would refuse the certificate. */
-export const checkCertificate = (files: CertificateFiles, consoleUrl: string | null, now: Date): void => {
-  const [cert, key] = [readFileSync(files.cert), readFileSync(files.key)];
-  let certificate: X509Certificate;
+/** @param problem describes a file that `parse` rejects. */
+const readPemFile = <T>(option: string, path: string, parse: (pem: Buffer) => T, problem: string): T => {
+  if (!existsSync(path))
+    throw new Error(`${path} does not exist. Put the file back, or name another with ${option}`);
+  const pem = readFileSync(path);
   try {
-    createSecureContext({ cert, key });
-    certificate = new X509Certificate(cert);
-  } catch (error) {
-    throw new Error(
-      `${files.cert} and ${files.key} are not a PEM certificate and its unencrypted key: ${getErrorMessage(error)}`,
-    );
+    return parse(pem);
+  } catch {
+    throw new Error(`${path} ${problem}. Name another file with ${option}`);
   }
+};
+
+/** @throws Error if the server or its clients would refuse the certificate. */
+export const checkCertificate = (files: CertificateFiles, consoleUrl: string | null, now: Date): void => {
+  // As text, a DER file is invalid here, as it is for the server.
+  const parseCertificate = (pem: Buffer): X509Certificate => new X509Certificate(pem.toString());
+  const certificate = readPemFile('--cert', files.cert, parseCertificate, 'is not a PEM certificate');
+  const key = readPemFile(
+    '--key',
+    files.key,
+    createPrivateKey,
+    'is not a PEM private key without a passphrase',
+  );
+  if (!certificate.checkPrivateKey(key))
+    throw new Error(
+      `${files.key} is not the key of the first certificate in ${files.cert}. Correct --cert or --key`,
+    );
   if (certificate.validToDate < now)
     throw new Error(`${files.cert} expired on ${certificate.validToDate.toISOString()}. Renew it`);
   const hostname = consoleUrl && getHostname(consoleUrl);

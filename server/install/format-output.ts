@@ -5,45 +5,28 @@ import { sh } from '../../shared/shell-quote.ts';
 import type { Config } from '../config/config.ts';
 import type { OwnerResponse } from './local-responses.ts';
 import { type FileChange, needsWrite } from './managed-file.ts';
-import { settingsPath, unitPath } from './paths.ts';
 import type { InstallPlan } from './plan.ts';
 
-/** A dry run also prints the files, except the unit, which has nothing of this machine. */
+/** A dry run also prints the files, without their comments. */
 export const formatFileChange = (file: FileChange, isDryRun: boolean): string => {
   const { path, kind, text } = file;
   if (kind === 'keep') return `${isDryRun ? 'Would keep' : 'Kept'} ${path}, because it has your edits.`;
   if (!needsWrite(file)) return `${path} is up to date.`;
   if (!isDryRun) return `Wrote ${path}`;
-  const lines = path === unitPath ? [] : text.split('\n').filter((line) => /^\w/.test(line));
+  const lines = text.split('\n').filter((line) => /^[\w[]/.test(line));
   return [`Would write ${path}`, ...lines].join('\n  ');
 };
 
-export const listPlanWarnings = ({
-  pendingEdits,
-  environment,
-  previousEnvironment,
-}: InstallPlan): string[] => {
-  if (pendingEdits.length > 0)
-    return [
-      `your options are not applied, because ${settingsPath} has your edits. To apply them, change that file as follows, and run this command again:\n  ${pendingEdits.join('\n  ')}`,
-    ];
-  const hasChanged = (name: string): boolean => environment[name] !== previousEnvironment[name];
-  if (previousEnvironment.SKEP_CONSOLE_URL === undefined) return [];
-  if (hasChanged('SKEP_CONSOLE_URL') || hasChanged('SKEP_BEHIND_PROXY'))
-    return [
-      'the way to the server changes. Log in again, and paste a new install command (skep host add) on each host that you have added',
-    ];
-  return hasChanged('SKEP_TLS')
-    ? [
-        'the certificate changes, so replace saved install commands. Connected agents need no change. If skep has saved a fingerprint that no longer applies, remove it: skep context update NAME --pin none',
-      ]
-    : [];
+const formatPortNote = ({ behindProxy, consoleUrl, host, port }: Config): string => {
+  if (behindProxy) return `Your proxy must forward the server’s address to port ${port} of ${host}.`;
+  const publicPort = consoleUrl === null ? port : Number(new URL(consoleUrl).port || 443);
+  return publicPort === port
+    ? `Hosts and users must be able to reach port ${port} of this machine.`
+    : `The server listens on port ${port}, so you must forward port ${publicPort} of its address there.`;
 };
 
 export const formatNotes = (config: Config, { certificate }: InstallPlan): string[] => [
-  ...(config.behindProxy
-    ? [`Your proxy must forward that address to port ${config.port} of ${config.host}.`]
-    : []),
+  formatPortNote(config),
   ...(certificate ? ['After each renewal of the certificate, run: systemctl reload skep-server'] : []),
 ];
 

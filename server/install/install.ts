@@ -2,8 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { getErrorMessage } from '../../shared/error-message.ts';
+import { findAddressWarnings } from '../api/address-warnings.ts';
 import { sendLocalRequest } from '../api/local-requests.ts';
-import { type Config, readConfig } from '../config/config.ts';
+import { type Config, findSettingTypos, readConfig } from '../config/config.ts';
 import { createBackup } from '../features/admin/backup/create-backup.ts';
 import { serverKeyFileName } from '../features/admin/backup/data-folder.ts';
 import { readStoredState } from '../features/admin/backup/stored-state.ts';
@@ -13,7 +14,7 @@ import { print, printToStderr } from '../platform/print.ts';
 import { checkProgram } from './check-program.ts';
 import { checkCertificate, checkPort, checkSystemdVersion, findAddressWarning } from './checks.ts';
 import type { Environment } from './environment.ts';
-import { formatFileChange, formatNextSteps, formatNotes, listPlanWarnings } from './format-output.ts';
+import { formatFileChange, formatNextSteps, formatNotes } from './format-output.ts';
 import { backupStatusResponseSchema, ownerResponseSchema } from './local-responses.ts';
 import { needsWrite, readOptionalFile, writeManagedFile } from './managed-file.ts';
 import {
@@ -26,6 +27,7 @@ import {
   upgradeBackupFolder,
 } from './paths.ts';
 import { type InstallPlan, type PlanOptions, planInstallation } from './plan.ts';
+import { listPlanWarnings } from './plan-warnings.ts';
 import { readSystemdVersion, readUnitState, systemctl } from './systemd.ts';
 import { waitUntilReady } from './wait-until-ready.ts';
 
@@ -74,6 +76,8 @@ const findExistingData = async ({ dataDir, database }: Config): Promise<string |
 /** @throws Error that names the cause. Nothing is changed. */
 const runPreflight = async (options: InstallOptions): Promise<Preflight> => {
   const unit = await readUnitState();
+  if (unit.isMasked)
+    throw new Error('the unit is masked. To allow it again, run: systemctl unmask skep-server');
   const current = {
     ...unit,
     settings: readOptionalFile(settingsPath),
@@ -94,13 +98,18 @@ const runPreflight = async (options: InstallOptions): Promise<Preflight> => {
     if (name.startsWith('PG')) process.env[name] = value;
   const existingData = await findExistingData(config);
   if (existingData === null && options.owner === undefined && current.dropIn === null)
-    throw new Error('--owner is missing. Add the name of your account, such as --owner alice');
+    throw new Error('--owner is missing. Add the name of your account, such as --owner sam');
   const addressWarning = options.url && (await findAddressWarning(options.url.href));
   return {
     plan,
     config,
     existingData,
-    warnings: [...listPlanWarnings(plan), ...(addressWarning ? [addressWarning] : [])],
+    warnings: [
+      ...findSettingTypos(environment),
+      ...findAddressWarnings(config),
+      ...listPlanWarnings(plan),
+      ...(addressWarning ? [addressWarning] : []),
+    ],
   };
 };
 
@@ -184,7 +193,12 @@ export const installServer = async (options: InstallOptions): Promise<void> => {
       print(formatFileChange(file, isDryRun));
     }
     if (isDryRun)
-      print(`Would ${existingData === null ? 'start' : 'restart'} the server. Nothing was changed.`);
+      print(
+        [
+          ...formatNotes(config, plan),
+          `Would ${existingData === null ? 'start' : 'restart'} the server. Nothing was changed.`,
+        ].join('\n'),
+      );
     else await startServer(preflight, options);
     for (const warning of warnings) warn(warning);
   } finally {

@@ -8,6 +8,7 @@ import { readOptionalFile } from './managed-file.ts';
 import { settingsPath, unitName } from './paths.ts';
 
 export type UnitState = {
+  isMasked: boolean;
   /** 0 unless the server runs. */
   pid: number;
   /** The command line that the unit starts, or null if there is no unit. */
@@ -38,7 +39,7 @@ export const readUnitState = async (): Promise<UnitState> => {
   const output = await systemctl(
     'show',
     unitName,
-    '--property=MainPID,ExecStart,Environment,EnvironmentFiles',
+    '--property=LoadState,MainPID,ExecStart,Environment,EnvironmentFiles',
   );
   const readValues = (property: string): string[] =>
     output
@@ -48,6 +49,7 @@ export const readUnitState = async (): Promise<UnitState> => {
     .map((value) => value.replace(/ \(ignore_errors=\w+\)$/, ''))
     .filter((path) => path !== '' && path !== settingsPath);
   return {
+    isMasked: readValues('LoadState').includes('masked'),
     pid: Number(readValues('MainPID')[0] ?? 0),
     command: /argv\[\]=(.*?) ; /.exec(readValues('ExecStart').join())?.[1] ?? null,
     environment: parseEnvironmentProperty(readValues('Environment').join(' ')),

@@ -315,17 +315,16 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
     const [invite, login, revoke] = readShellBlocks('docs/start/install.md', '## Replace the first admin key')
       .join('')
       .replaceAll(/^skep /gm, '')
-      .replace('alice', 'olga')
       .split('\n');
     page = await openPage();
     await page.goto((await skep(invite)).out.trim());
     await page.getByLabel('New password').fill(password);
     await click(page, 'Set the password');
     await page.getByRole('navigation', { name: 'Pages' }).waitFor();
-    expect((await runLogin(skep, login, copyCode)).out).toMatch(/^Logged in as olga/);
+    expect((await runLogin(skep, login, copyCode)).out).toMatch(/^Logged in as sam/);
     const { code, err } = await skep(revoke);
-    expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('olga') });
+    expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('sam') });
     await expect(asAdmin('{ eventCursor }')).rejects.toThrow('UNAUTHENTICATED');
-    expect((await skep('whoami --quiet')).out).toBe('olga\n');
+    expect((await skep('whoami --quiet')).out).toBe('sam\n');
   });
 });

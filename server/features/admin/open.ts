@@ -16,6 +16,7 @@ export const openAdmin = async (deps: AdminDeps) => {
     history: backupHistory,
     serverId: identity.id,
     publicKey: identity.publicKey,
+    listAdoptionTimes: () => deps.clusters.list().flatMap(({ adoptedAt }) => adoptedAt ?? []),
   });
   return {
     services: { backups, backupHistory },

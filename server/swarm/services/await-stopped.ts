@@ -43,7 +43,7 @@ export const awaitStoppedTasks = async (
   const downNodes =
     (await poll()) ??
     (await run.step('await stop', id ?? name, (updateStep) => {
-      const waitReason = `waits for the tasks of ${name} to stop`;
+      const waitReason = `the tasks of ${name} have not stopped yet`;
       updateStep(waitReason, { waitReason });
       return waitFor(run, poll, { deadline, intervalMs: pollIntervalMs });
     }));

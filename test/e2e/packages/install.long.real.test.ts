@@ -65,7 +65,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('skep-server install', () => {
       [replaceNode(oldNode), 'which is v22.1.0, but the server needs Node 26'],
       [
         `cp -r /usr/local/lib/node_modules/skep-server /root && ${first.replace('skep-server', '/root/skep-server/server.cjs')}`,
-        'Install its package for the whole system',
+        'Install its packages for the whole system',
       ],
       ['skep-server install --owner alice', '--url is missing'],
       ['skep-server install --url skep.example.org', '--owner is missing'],
@@ -75,7 +75,9 @@ describe.skipIf(getSystemdSkipReason() !== null)('skep-server install', () => {
     await type('systemd-run --unit trial --setenv SKEP_DATA_DIR=/root/trial skep-server');
     await until(() => type('curl --silent --fail localhost:4000/readyz'), 'another server listens', 60_000);
     expect(await fail(first)).toContain('another program uses port 4000');
-    await type('systemctl stop trial');
+    await type('systemctl stop trial; systemctl mask skep-server');
+    expect(await fail(first)).toContain('systemctl unmask skep-server');
+    await type('systemctl unmask skep-server');
     expect(await listFiles()).toBe('');
   });
 
@@ -108,7 +110,14 @@ describe.skipIf(getSystemdSkipReason() !== null)('skep-server install', () => {
 
   it('refuses a certificate that clients would refuse, and serves a valid one and its renewal', async () => {
     const install = at(findCommands(ownCertificate, 'skep-server install'), 0);
+    expect(await fail(install)).toContain('fullchain.pem does not exist');
     await issueCertificate(-1);
+    expect(await fail('skep-server install --cert privkey.pem --key fullchain.pem')).toContain(
+      'is not a PEM certificate',
+    );
+    expect(await fail('skep-server install --cert fullchain.pem --key /var/lib/skep/tls.pem')).toContain(
+      'is not the key of',
+    );
     expect(await fail(install)).toContain('expired on');
     await issueCertificate(60, 'other.example.org');
     expect(await fail(install)).toContain('not for skep.example.org');
@@ -148,6 +157,23 @@ describe.skipIf(getSystemdSkipReason() !== null)('skep-server install', () => {
     expect(await type(`skep-server backup --verify ${file} --identity backup.key`)).toContain(
       'is a valid backup',
     );
+  });
+
+  it('warns of settings that have no effect', async () => {
+    await type("printf 'export SKEP_METRICS=no\\nSKEP_HEARTBET_URL=x\\n' >> /etc/skep/server.env");
+    const output = await type('skep-server install --dry-run');
+    expect(output).toContain('systemd ignores the line with SKEP_METRICS');
+    expect(output).toContain('Did you mean SKEP_HEARTBEAT_URL?');
+  });
+
+  it('backs up without --data, also beside the demo’s data, and a restore names the start command', async () => {
+    const output = await type(`
+      mkdir -p data/demo
+      skep-server backup --to manual.tar.gz
+      systemctl stop skep-server
+      skep-server restore --from manual.tar.gz --to /var/lib/skep --force`);
+    await type(/start this one: (systemctl .*)/.exec(output)?.[1] ?? expect.fail(output));
+    await until(() => type('skep-server sign-in-link'), 'the server answers', 60_000);
   });
 
   it('leaves the server running if a setting is invalid or the backup fails', async () => {

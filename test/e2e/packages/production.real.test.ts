@@ -19,7 +19,7 @@ import { until } from '../../support/until.ts';
 const password = 'seven quiet lanterns';
 
 it.skipIf(getSystemdSkipReason() !== null || browserSkipReason !== null)(
-  'ten commands lead to an owner, a protected swarm, a backup elsewhere and a notification',
+  'ten commands lead to an owner, a protected swarm, a notification and a backup elsewhere',
   { timeout: 600_000 },
   async () => {
     const prefix = createProcessPrefix('pr');
@@ -131,18 +131,28 @@ it.skipIf(getSystemdSkipReason() !== null || browserSkipReason !== null)(
       await type(`skep api '{ viewer { name isOwner } clusters { name protection } apiKeys { name } }'`),
     );
     expect(data).toEqual({
-      viewer: { name: 'alice', isOwner: true },
+      viewer: { name: 'sam', isOwner: true },
       clusters: [{ name: 'production', protection: 'FULL' }],
       apiKeys: [],
     });
     expect((await type('skep host ls')).match(/Connected/g)).toHaveLength(2);
     expect(messages).toContainEqual(expect.stringContaining('Test message from Skep'));
+    const countScheduledHosts = async () => {
+      const manifest = await type(
+        'tar -xzOf "$(ls /var/lib/skep-backups/skep-*.tar.gz | tail -n 1)" manifest.json',
+      );
+      return JSON.parse(manifest).records.Host;
+    };
+    await until(async () => (await countScheduledHosts()) === 2, 'a scheduled backup has the hosts', 60_000);
     const verified = await type(`
       ssh backup.example.org 'cat skep-*.tar.gz' > copy.tar.gz
       skep-server backup --verify copy.tar.gz
-      skep-server backup --verify /var/lib/private/skep-backups/skep-*.tar.gz`);
+      skep-server backup --verify "$(ls /var/lib/private/skep-backups/skep-*.tar.gz | tail -n 1)"`);
     expect(verified.match(/is a valid backup/g)).toHaveLength(2);
-    expect(JSON.parse(await type('tar -xzOf copy.tar.gz manifest.json')).records.Host).toBe(2);
+    const { records } = JSON.parse(await type('tar -xzOf copy.tar.gz manifest.json'));
+    expect(records).toMatchObject({ Host: 2, Webhook: 1 });
+    // The manual's restore takes the last name as the newest backup.
+    expect(await other.type('ls /root/skep-*')).toMatch(/\/skep-\d{8}T\d{6}Z\.tar\.gz\n$/);
 
     // A server without any key must not create one at a later start.
     await type('systemctl restart skep-server');

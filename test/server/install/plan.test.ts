@@ -5,8 +5,8 @@ import { readConfig } from '../../../server/config/config.ts';
 import { checkSystemdVersion } from '../../../server/install/checks.ts';
 import { parseServerUrl } from '../../../server/install/command.ts';
 import { parseEnvironmentFile, parseEnvironmentProperty } from '../../../server/install/environment.ts';
-import { listPlanWarnings } from '../../../server/install/format-output.ts';
 import { planInstallation } from '../../../server/install/plan.ts';
+import { listPlanWarnings } from '../../../server/install/plan-warnings.ts';
 
 const unit = readFileSync(new URL('../../../packages/systemd/skep-server.service', import.meta.url), 'utf8');
 const blank = { settings: null, unit: null, dropIn: null, environment: {}, overrides: {} };
@@ -129,6 +129,12 @@ describe('an installation by hand', () => {
     const upgrade = plan({}, byHand);
     expect(listKinds(upgrade)).toEqual(['keep', 'update', 'create']);
     expect(upgrade.files[2].text).toContain('StateDirectory=skep-backups');
+  });
+
+  it.each(['export SKEP_METRICS=no', 'SKEP_METRICS: no'])('warns that systemd ignores %j', (line) => {
+    expect(listPlanWarnings(plan({}, edit(byHand, 'settings', line)))).toEqual([
+      expect.stringContaining('ignores the line with SKEP_METRICS'),
+    ]);
   });
 
   it('keeps an edited unit', () => {

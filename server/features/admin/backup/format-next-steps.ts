@@ -1,6 +1,6 @@
 // Tells the operator what to do and to review after a restore.
 import { toSingleLine } from '../../../../shared/printable.ts';
-import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { PendingRevocations } from './pending-revocations.ts';
 
 const formatBulletSection = (heading: string, items: readonly string[]): string[] =>
@@ -33,11 +33,12 @@ const confirmEnrolmentsStep = `
 
 export const formatNextSteps = (
   data: string,
+  startCommand: string,
   pending: PendingRevocations | null,
   maySuspendEnrolments: boolean,
 ): string => `
 Next:
-  1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${quoteForShell(data)} skep-server
+  1. Make sure that the old server is stopped for good. Then start this one: ${startCommand}
      Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
      Stacks that follow git wait for a confirmation if their files changed after the backup: see skep problems.
   2. Check the audit records restored and commandsOfLostTime, and run: skep audit verify

@@ -33,6 +33,7 @@ export const createBackupSchedule = ({
   serverId,
   publicKey,
   program,
+  listAdoptionTimes,
   clock,
   log,
 }: Pick<Platform, 'clock' | 'log'> & {
@@ -41,6 +42,8 @@ export const createBackupSchedule = ({
   serverId: string;
   publicKey: string;
   program: string;
+  /** When Skep created or adopted each of its clusters. */
+  listAdoptionTimes: () => Date[];
 }) => {
   const { backupDir, dataDir, database, maxBackups } = settings;
   const recipients = settings.backupRecipient ?? [];
@@ -48,12 +51,18 @@ export const createBackupSchedule = ({
   const destination = [backupDir, publicKey, ...recipients].join(' ');
   const logUnrecorded = (err: unknown): void => log.error({ err }, 'a backup could not be recorded');
 
-  /** A backup is also due at once with another folder, recipient or server key, and after the clock was set back. */
+  /**
+   * A backup is also due at once with another folder, recipient or server key, and after the clock was set back. So it is
+   * after an adoption, because a new server's first backup has no hosts.
+   */
   const isDue = (): boolean => {
     if (backupDir === null) return false;
     const last = history.getStatus().lastScheduled;
-    const ageMs = clock.now().getTime() - (last?.at.getTime() ?? 0);
-    return last?.destination !== destination || Math.abs(ageMs) >= intervalMs;
+    if (last?.destination !== destination) return true;
+    const now = clock.now();
+    if (Math.abs(now.getTime() - last.at.getTime()) >= intervalMs) return true;
+    // An adoption with a future date would otherwise replace all backups within minutes.
+    return listAdoptionTimes().some((time) => time > last.at && time <= now);
   };
 
   const backUp = async (folder: string): Promise<void> => {
