@@ -1,15 +1,24 @@
 // Implements `npm run soak -- [--minutes 30] [--hosts 20] [--every 15]`: runs the built server under a mixed,
-// bounded load for a long time, with full protection and probes, and checks that its heap does not grow.
+// bounded load for a long time, with full protection and probes, and checks that its heap does not grow
+// and that its RSS levels off.
 import { createWriteStream, mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { createLifetime } from '../lab/lifetime.ts';
+import { printTable } from '../lab/print-table.ts';
 import { startAgent } from '../lab/processes.ts';
 import type { Member, System } from '../test/support/system.ts';
 import { connectInspector, inspectorEnv } from './inspector.ts';
 import { startProtectedSwarm } from './protected-swarm.ts';
 import { createSoakLoad } from './soak/load.ts';
+import {
+  assessRss,
+  maxRssGrowthKbPerMinute,
+  minRssMinutes,
+  type Point,
+  summarizeThirds,
+} from './soak/rss.ts';
 import { type SoakSample, takeSoakSample } from './soak/sample.ts';
 import { estimateSlope } from './soak/slope.ts';
 
@@ -45,6 +54,34 @@ const joinInspectedHost = async (system: System): Promise<Member> => {
   );
   if (joinHosts.state !== 'SUCCEEDED') throw new Error(`join: ${JSON.stringify(joinHosts)}`);
   return member;
+};
+
+const toPoints = (samples: readonly SoakSample[], field: keyof SoakSample): Point[] =>
+  samples.map((sample) => ({ x: sample.minute, y: sample[field] }));
+
+const printThirds = (samples: readonly SoakSample[]): void => {
+  const fields = [
+    'rssKb',
+    'mallocKb',
+    'heapTotalKb',
+    'filesKb',
+    'heapUsedKb',
+    'externalKb',
+    'databaseKb',
+  ] as const;
+  const rows = fields.map((field) => [
+    field,
+    ...summarizeThirds(toPoints(samples, field), minutes).map(
+      ({ median, slope }) => `${median} (${slope.toFixed(0)})`,
+    ),
+  ]);
+  printTable(['median (growth a minute)', 'first third', 'second third', 'last third'], rows, log);
+};
+
+const rssMessages = {
+  LEVEL: `RSS levels off: it grows by less than ${maxRssGrowthKbPerMinute} kB a minute in the last third`,
+  GROWING: `RSS DOES NOT LEVEL OFF: the limit is ${maxRssGrowthKbPerMinute} kB a minute in the last third`,
+  TOO_SHORT: `RSS was not checked, because SQLite's cache must fill first. Use --minutes ${minRssMinutes} or more.`,
 };
 
 const main = async (): Promise<void> => {
@@ -98,7 +135,7 @@ const main = async (): Promise<void> => {
   const slopes = (['heapUsedKb', 'codeKb', 'rssKb', 'agentHeapUsedKb', 'handles', 'fds'] as const).map(
     (field) => ({
       field,
-      ...estimateSlope(steadySamples.map((sample) => ({ x: sample.minute, y: sample[field] }))),
+      ...estimateSlope(toPoints(steadySamples, field)),
     }),
   );
   const heap = slopes.find(({ field }) => field === 'heapUsedKb');
@@ -106,13 +143,18 @@ const main = async (): Promise<void> => {
   const isFlat = [heap, agentHeap].every((growth) => growth && growth.most < maxGrowthKbPerMinute);
   for (const { field, slope, least: min, most: max } of slopes)
     log(`${field}: ${slope.toFixed(1)} a minute, ${min.toFixed(1)} to ${max.toFixed(1)}`);
+  printThirds(samples);
+  const rss = assessRss(toPoints(samples, 'rssKb'), minutes);
+  log(rssMessages[rss]);
   writeFileSync(
     `${outputPath}.json`,
-    `${JSON.stringify({ minutes, mostGrowthKbPerMinute: maxGrowthKbPerMinute, isFlat, slopes, counts: load.counts(), errors: load.errors(), samples }, null, 2)}\n`,
+    `${JSON.stringify({ minutes, mostGrowthKbPerMinute: maxGrowthKbPerMinute, isFlat, rss, slopes, counts: load.counts(), errors: load.errors(), samples }, null, 2)}\n`,
   );
-  log(`${isFlat ? 'flat' : 'NOT FLAT'}: the limit is ${maxGrowthKbPerMinute} kB a minute; ${outputPath}.csv`);
+  log(
+    `the heap is ${isFlat ? 'flat' : 'NOT FLAT'}: the limit is ${maxGrowthKbPerMinute} kB a minute; ${outputPath}.csv`,
+  );
   for (const [message, count] of load.errors()) log(`unexpected, ${count} times: ${message}`);
-  if (!isFlat) process.exitCode = 1;
+  if (!isFlat || rss === 'GROWING') process.exitCode = 1;
 };
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)

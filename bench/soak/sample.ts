@@ -1,10 +1,10 @@
 // Samples the server and an agent during a soak test: heap sizes after a forced garbage collection, handles
 // and files.
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import type { HeapSpaceInfo } from 'node:v8';
-import { readMemoryUsage } from '../cpu.ts';
 import type { Inspector } from '../inspector.ts';
 import type { LoadCounts } from './load.ts';
+import { parseMemoryMap, type ResidentMemory } from './memory-map.ts';
 
 export type SoakSample = {
   minute: number;
@@ -13,14 +13,16 @@ export type SoakSample = {
   /** The machine code in the server's heap. V8 keeps compiling functions as they get hot, up to the size of the program. */
   codeKb: number;
   externalKb: number;
-  rssKb: number;
+  /** What V8 has committed for its heap, including free space. */
+  heapTotalKb: number;
   /** The resources that keep the server's event loop alive, such as sockets and timers. */
   handles: number;
   fds: number;
   agentHeapUsedKb: number;
   databaseKb: number;
   logKb: number;
-} & LoadCounts;
+} & ResidentMemory &
+  LoadCounts;
 
 const toKb = (bytes: number): number => Math.round(bytes / 1_024);
 const getFileSize = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
@@ -45,7 +47,7 @@ export const takeSoakSample = async ({
   counts: LoadCounts;
 }): Promise<SoakSample> => {
   await Promise.all([server.collectGarbage(), agent.collectGarbage()]);
-  const { heapUsed, external } = await server.evaluate<NodeJS.MemoryUsage>(memoryExpression);
+  const { heapUsed, heapTotal, external } = await server.evaluate<NodeJS.MemoryUsage>(memoryExpression);
   const codeBytes = (await server.evaluate<HeapSpaceInfo[]>(spacesExpression))
     .filter(({ space_name }) => space_name.startsWith('code_'))
     .reduce((sum, { space_used_size }) => sum + space_used_size, 0);
@@ -54,7 +56,8 @@ export const takeSoakSample = async ({
     heapUsedKb: toKb(heapUsed - codeBytes),
     codeKb: toKb(codeBytes),
     externalKb: toKb(external),
-    rssKb: readMemoryUsage(pid).rssKb,
+    heapTotalKb: toKb(heapTotal),
+    ...parseMemoryMap(readFileSync(`/proc/${pid}/smaps`, 'utf8')),
     handles: await server.evaluate<number>('process.getActiveResourcesInfo().length'),
     fds: readdirSync(`/proc/${pid}/fd`).length,
     agentHeapUsedKb: toKb((await agent.evaluate<NodeJS.MemoryUsage>(memoryExpression)).heapUsed),
