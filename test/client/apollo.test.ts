@@ -112,6 +112,14 @@ describe('Apollo Client, on SIMULATED engines', () => {
     ];
     for (const [mutation, input] of steps)
       expect(await perform(mutation, input)).toMatchObject({ state: 'SUCCEEDED' });
+    // Neither following a stack nor a drain waits for new tasks, and the queries must all see the same counts.
+    await until(async () => {
+      const { services, gitSources } = await system.graphql(
+        '{ services { edges { node { runningTasks } } } gitSources { state } }',
+      );
+      expect(services.edges.map(({ node }: any) => node.runningTasks)).toEqual([1, 1, 1]);
+      return gitSources[0].state === 'SYNCED';
+    }, 'all services run');
     await gitServer.close();
     await perform('removeNodes', { nodes: [worker] });
     await signIn(system.server, account);
