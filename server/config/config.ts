@@ -62,7 +62,7 @@ const parseHooks = (list: string, context: z.RefinementCtx): ReadonlyMap<string,
 };
 
 /** URLs have an IPv6 address in brackets, but `listen` would take that for a name. */
-const removeIpv6Brackets = (host: string): string => host.replace(/^\[(.*:.*)\]$/, '$1');
+export const removeIpv6Brackets = (host: string): string => host.replace(/^\[(.*:.*)\]$/, '$1');
 
 const environment = z.object({
   /** Data folder: database, keys, sealed audit log. */
@@ -249,6 +249,8 @@ const environment = z.object({
   /** Deprecated, no effect: GraphiQL is always at `/graphiql`. */
   NODE_ENV: z.string().optional(),
 });
+
+export const defaultPort: number = environment.shape.SKEP_PORT.parse(undefined);
 
 type Settings = z.infer<typeof environment>;
 

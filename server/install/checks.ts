@@ -7,13 +7,13 @@ import { createServer, isIP } from 'node:net';
 import { getErrorMessage } from '../../shared/error-message.ts';
 import { isLoopbackHost } from '../../shared/loopback.ts';
 import { sh } from '../../shared/shell-quote.ts';
-import type { Config } from '../config/config.ts';
+import { type Config, removeIpv6Brackets } from '../config/config.ts';
 import type { CertificateFiles } from './drop-in.ts';
 
 /** This version introduced `StateDirectory`. */
 const minSystemdVersion = 235;
 
-const getHostname = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
+const getHostname = (url: string): string => removeIpv6Brackets(new URL(url).hostname);
 
 /** @throws Error if the version is too old. */
 export const checkSystemdVersion = (version: number): void => {

@@ -5,7 +5,7 @@ import { sh } from '../../shared/shell-quote.ts';
 import type { Config } from '../config/config.ts';
 import type { OwnerResponse } from './local-responses.ts';
 import { type FileChange, needsWrite } from './managed-file.ts';
-import type { InstallPlan } from './plan.ts';
+import { getPort, type InstallPlan } from './plan.ts';
 
 /** A dry run also prints the files, without their comments. */
 export const formatFileChange = (file: FileChange, isDryRun: boolean): string => {
@@ -19,7 +19,7 @@ export const formatFileChange = (file: FileChange, isDryRun: boolean): string =>
 
 const formatPortNote = ({ behindProxy, consoleUrl, host, port }: Config): string => {
   if (behindProxy) return `Your proxy must forward the server’s address to port ${port} of ${host}.`;
-  const publicPort = consoleUrl === null ? port : Number(new URL(consoleUrl).port || 443);
+  const publicPort = consoleUrl === null ? port : getPort(new URL(consoleUrl));
   return publicPort === port
     ? `Hosts and users must be able to reach port ${port} of this machine.`
     : `The server listens on port ${port}, so you must forward port ${publicPort} of its address there.`;

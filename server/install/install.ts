@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { getErrorMessage } from '../../shared/error-message.ts';
 import { findAddressWarnings } from '../api/address-warnings.ts';
 import { sendLocalRequest } from '../api/local-requests.ts';
-import { type Config, findSettingTypos, readConfig } from '../config/config.ts';
+import { type Config, defaultPort, findSettingTypos, readConfig } from '../config/config.ts';
 import { createBackup } from '../features/admin/backup/create-backup.ts';
 import { serverKeyFileName } from '../features/admin/backup/data-folder.ts';
 import { readStoredState } from '../features/admin/backup/stored-state.ts';
@@ -90,7 +90,7 @@ const runPreflight = async (options: InstallOptions): Promise<Preflight> => {
   if ((unit.command ?? shippedCommand) === shippedCommand && environment.PATH === undefined)
     checkProgram(process.argv[1] ?? '', options.minNodeMajor);
   if (certificate) checkCertificate(certificate, config.consoleUrl, new Date());
-  const isOwnPort = unit.pid !== 0 && Number(previousEnvironment.SKEP_PORT ?? 4_000) === config.port;
+  const isOwnPort = unit.pid !== 0 && Number(previousEnvironment.SKEP_PORT ?? defaultPort) === config.port;
   if (!isOwnPort) await checkPort(config);
 
   // The PostgreSQL client reads its password and options from these variables.

@@ -1,6 +1,7 @@
 // Decides what the installer writes, from its options and from what is already installed.
 import { isIPv6 } from 'node:net';
 import { isLoopbackHost } from '../../shared/loopback.ts';
+import { defaultPort, removeIpv6Brackets } from '../config/config.ts';
 import { type CertificateFiles, certificateCopies, formatDropIn, parseCertificateFiles } from './drop-in.ts';
 import { type Environment, parseEnvironmentFile } from './environment.ts';
 import { type FileChange, planFile } from './managed-file.ts';
@@ -32,7 +33,6 @@ export type InstallPlan = {
   pendingEdits: string[];
 };
 
-const defaultPort = 4_000;
 const copiedCertificateSettings = {
   SKEP_TLS_CERT: certificateCopies.cert,
   SKEP_TLS_KEY: certificateCopies.key,
@@ -49,10 +49,10 @@ const managedSettings: Readonly<Record<string, string | undefined>> = {
   SKEP_CONSOLE_URL: undefined,
 };
 
-const getPort = (url: URL): number => Number(url.port || 443);
+export const getPort = (url: URL): number => Number(url.port || 443);
 
 const getListenAddress = ({ hostname }: URL): string => {
-  const host = hostname.replace(/^\[|\]$/g, '');
+  const host = removeIpv6Brackets(hostname);
   if (isLoopbackHost(host)) return host === 'localhost' ? '127.0.0.1' : host;
   return isIPv6(host) ? '::' : '0.0.0.0';
 };

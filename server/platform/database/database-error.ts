@@ -70,7 +70,7 @@ const writeFaults: Partial<Record<DatabaseErrorCode, [message: string, hint: str
   IO: ['the server cannot read or write its database', 'check its disk or its connection, then try again'],
 };
 
-/** Returns what a caller is told about a write that the database could not make, or null for any other error. */
+/** Returns the failure for a write that the database could not make, or null for any other error. */
 export const toWriteFailure = (error: unknown): Failure | null => {
   const fault = error instanceof DatabaseError ? writeFaults[error.code] : undefined;
   return fault ? new Failure('DATABASE_UNAVAILABLE', ...fault) : null;
