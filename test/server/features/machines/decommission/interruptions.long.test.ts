@@ -94,14 +94,19 @@ it('keeps the finished move after a failure, and a repeat does the rest', async 
 });
 
 it('shows the progress of the copy, and keeps the finished move after a cancellation', async () => {
+  // More than the connections buffer, so that the held copy is incomplete.
+  const volumeBytes = 2 ** 26;
+  for (const name of ['db', 'queue']) writeVolume(old.host, `${name}_data`, { zeros: volumeBytes });
   await holdSecondCopy();
-  await until(async () => {
-    const { progress, steps } = await readOperation();
-    expect(steps.at(-1).waitReason).toContain(`moving ${second} to ${next.host.hostname}`);
-    // The bytes of the first move still count.
-    expect(progress.doneBytes).toBeGreaterThan(0);
-    return progress.totalBytes > progress.doneBytes;
-  }, 'the progress is shown');
+  const { progress } = await until(async () => {
+    const operation = await readOperation();
+    return (
+      operation.steps.at(-1).waitReason?.includes(`moving ${second} to ${next.host.hostname}`) && operation
+    );
+  }, 'the second move is shown');
+  // The bytes of the first move still count.
+  expect(progress.doneBytes).toBeGreaterThanOrEqual(volumeBytes);
+  expect(progress.doneBytes).toBeLessThan(progress.totalBytes);
   const { url, adminKey } = swarm.system.server;
   await createPerform(url, adminKey)('cancelOperation', { id, waitSeconds: 0 });
   await until(async () => (await readOperation()).children[1].state !== 'RUNNING', 'the move is cancelled');
