@@ -1,6 +1,6 @@
 // A Vitest reporter that ends the output with a compact list of what failed and why.
 import { stripVTControlCharacters } from 'node:util';
-import type { Reporter } from 'vitest/node';
+import type { Reporter, TestModule } from 'vitest/node';
 
 /** Starts each line. .ci/run collects these lines and repeats them at the end of its output. */
 export const failureMark = '✗ ';
@@ -45,18 +45,19 @@ const printErrors = (title: string, errors: readonly unknown[] = []): void => {
   for (const line of [title, ...lines.map((text) => `    ${text}`)]) console.log(`${failureMark}${line}`);
 };
 
+export const printModuleFailures = (module: TestModule): void => {
+  const file = [module.project.name, module.relativeModuleId].filter(Boolean).join(' ');
+  printErrors(file, module.errors());
+  for (const suite of module.children.allSuites()) printErrors(`${file} > ${suite.fullName}`, suite.errors());
+  for (const test of module.children.allTests()) {
+    const note = test.diagnostic()?.flaky ? ': passed on a retry' : '';
+    printErrors(`${file} > ${test.fullName}${note}`, test.result().errors);
+  }
+};
+
 export const createFailureReporter = (): Reporter => ({
   onTestRunEnd: (modules, unhandledErrors) => {
-    for (const module of modules) {
-      const file = [module.project.name, module.relativeModuleId].filter(Boolean).join(' ');
-      printErrors(file, module.errors());
-      for (const suite of module.children.allSuites())
-        printErrors(`${file} > ${suite.fullName}`, suite.errors());
-      for (const test of module.children.allTests()) {
-        const note = test.diagnostic()?.flaky ? ': passed on a retry' : '';
-        printErrors(`${file} > ${test.fullName}${note}`, test.result().errors);
-      }
-    }
+    for (const module of modules) printModuleFailures(module);
     printErrors('outside of any test', unhandledErrors);
   },
 });

@@ -7,7 +7,7 @@ import { type Reporter, startVitest, type Vitest } from 'vitest/node';
 import { findRealEngineBlocker } from '../../lab/engines/can-run.ts';
 import { getLabFolder } from '../../lab/engines/lab.ts';
 import { isEngineVersion, prepareEngine } from '../../lab/engines/packages.ts';
-import { createFailureReporter } from '../failure-reporter.ts';
+import { createFailureReporter, printModuleFailures } from '../failure-reporter.ts';
 import { createListSequencer } from '../sequencer.ts';
 import type { Check } from './plan.ts';
 import { type Outcome, toFileState } from './results.ts';
@@ -60,6 +60,8 @@ const createOutcomeReporter = (): Reporter => {
       vitest = instance;
     },
     onTestModuleEnd: (module) => {
+      // A batch can take hours, and one that is stopped prints no summary.
+      printModuleFailures(module);
       const results = [...module.children.allTests()].map((test) => test.result());
       const states = results.map(({ state }) => state);
       const suiteErrors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
