@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 /** Matches a local address with the port 7946, which the kernel prints in hexadecimal. */
 const gossipSocketPattern = /^\s*\d+: [0-9A-F]+:1F0A /m;
 
-function readProcFile(name: string): string | null {
+export function readProcFile(name: string): string | null {
   try {
     return readFileSync(`/proc/net/${name}`, 'utf8');
   } catch {

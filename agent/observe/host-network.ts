@@ -10,6 +10,7 @@ import type { PeerConnection } from '../../protocol/results/probes.ts';
 import { sendProbes } from '../commands/probe-send.ts';
 import { isGossipListening, sharesEngineNetwork } from './engine-network.ts';
 import { findInterface, readMtu } from './interface-mtu.ts';
+import { readInterfaces } from './interfaces.ts';
 import {
   type ConnectionPorts,
   connectToPeer,
@@ -23,7 +24,7 @@ export type Burst = CommandBodyOf<'SendDatagrams'>;
 export type HostNetwork = {
   /** Returns the MTU of the interface that has the address. */
   readMtu(address: string): number | undefined;
-  /** Whether the host has the address. Undefined if the agent cannot see the network of its engine. */
+  /** Whether the host has the address, even without a link. Undefined if the agent cannot see the network of its engine. */
   hasAddress(address: string): boolean | undefined;
   isGossipListening(): boolean;
   /** Returns how many UDP datagrams have passed the firewall of the host that has the address. */
@@ -102,7 +103,10 @@ export const systemNetwork: HostNetwork = {
     const name = findInterface(address);
     return name === undefined ? undefined : readMtu(name);
   },
-  hasAddress: (address) => (sharesEngineNetwork() ? findInterface(address) !== undefined : undefined),
+  hasAddress: (address) =>
+    sharesEngineNetwork()
+      ? Object.values(readInterfaces()).some((entries) => entries?.some((entry) => entry.address === address))
+      : undefined,
   isGossipListening,
   countDatagrams,
   sendProbes,

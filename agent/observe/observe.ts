@@ -1,7 +1,7 @@
 // Builds the host report: the engine, its swarm membership and the network addresses.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { networkInterfaces, hostname as osHostname, release } from 'node:os';
+import { hostname as osHostname, release } from 'node:os';
 import { capabilityNames } from '../../protocol/capabilities.ts';
 import {
   type EngineReport,
@@ -16,6 +16,7 @@ import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-schemas.ts';
 import type { ReadInfo } from './info-reader.ts';
+import { readInterfaces } from './interfaces.ts';
 import { readKernel } from './kernel.ts';
 import type { ObserveOverlay } from './overlay.ts';
 
@@ -166,7 +167,7 @@ function toSwarmReport(info: EngineInfo): SwarmReport {
 // removes a link-local one.
 function listLocalAddresses(interfaces: ReadonlySet<string> | null): HostAddress[] {
   if (interfaces?.size === 0) return [];
-  return Object.entries(networkInterfaces())
+  return Object.entries(readInterfaces())
     .filter(([name]) => interfaces === null || interfaces.has(name))
     .flatMap(([name, addresses = []]) =>
       addresses
