@@ -54,7 +54,12 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
     await system.enrol(w2);
     await runOnHost(
       w2,
-      `ip address add 10.88.0.103/24 dev eth0; iptables -A INPUT -d ${w2.address} -p udp --dport 4789 -j DROP`,
+      [
+        'ip address add 10.88.0.103/24 dev eth0',
+        // Its peers would drop the packets of any other source.
+        'ip route replace 10.88.0.0/24 dev eth0 src 10.88.0.103',
+        `iptables -A INPUT -d ${w2.address} -p udp --dport 4789 -j DROP`,
+      ].join('; '),
     );
     await until(
       async () =>
@@ -65,27 +70,18 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
         ).code === 0,
       'the host joins',
     );
-    // Newer engines do not reveal the address of a node without tasks.
-    const [expectedCode, finding] =
-      m1.version === '20.10'
-        ? [0, new RegExp(`^${w2.hostname} +${w2.address} +10.88.0.103 `, 'm')]
-        : [7, /DATA_PATH_INCONCLUSIVE.*all packets are lost, but the swarm may use other addresses/];
+    // Newer engines do not list the address of a node without tasks, so its peers cannot test it.
+    const [expectedCode, findings] = m1.version === '20.10' ? [0, []] : [7, ['DATA_PATH_INCONCLUSIVE']];
     const preflight = async () => {
       const { code, out } = await skep('preflight');
-      expect({ code, out }).toEqual({ code: expectedCode, out: expect.stringMatching(finding) });
-      return out;
+      expect(code, out).toBe(expectedCode);
+      expect(out).toMatch(new RegExp(`^${w2.hostname} +${w2.address} +10.88.0.103 `, 'm'));
+      return out.match(/DATA_PATH_\w+/g) ?? [];
     };
-    expect((await until(preflight, 'the new member is known to all')).includes('DATA_PATH')).toBe(
-      expectedCode === 7,
-    );
+    expect(await until(preflight, 'the new member is known to all')).toEqual(findings);
 
-    // A second address alone does not fail the check.
     await runOnHost(w2, 'iptables -F INPUT');
-    const out = await until(() => succeed('preflight'), 'the open port passes');
-    expect(out.includes('DATA_PATH_ADDRESS_ASSUMED')).toBe(expectedCode === 7);
-    expect(await succeed(`preflight --data-path-addr ${w2.hostname}=${w2.address}`)).not.toContain(
-      'DATA_PATH',
-    );
+    expect(await until(preflight, 'the open port changes nothing')).toEqual(findings);
     expect((await problems.history()).map(({ kind }) => kind)).not.toContain('DATA_PATH_BLOCKED');
   }, 200_000);
 

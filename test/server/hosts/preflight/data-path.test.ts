@@ -4,6 +4,7 @@ import {
   createDataPathChecker,
   type DataPathLink,
 } from '../../../../server/hosts/preflight/check-data-paths.ts';
+import { checkGuessedAddresses } from '../../../../server/hosts/preflight/data-path-findings.ts';
 import { blameWrongSources } from '../../../../server/swarm/overlay/blame.ts';
 
 const [advertised, second, target, gateway] = ['10.0.0.1', '10.0.0.9', '10.0.0.2', '10.0.0.254'];
@@ -112,6 +113,17 @@ describe('the source address', () => {
     );
     expect([...blamed].join('')).toBe(expected);
   });
+});
+
+it.each([
+  ['a known address', false, 'OPEN', []],
+  ['a guessed address', true, 'OPEN', ['DATA_PATH_ADDRESS_ASSUMED']],
+  ['a guessed address that was not tested', true, 'UNSUPPORTED', []],
+])('the findings for %s', (_, isGuessed, state, codes) => {
+  const from = { host: { name: 'sender' }, address: advertised, isGuessed };
+  const to = { host: { name: 'receiver' }, address: target, isGuessed: false };
+  const findings = checkGuessedAddresses([{ from, to, result: { state } }] as never);
+  expect(findings.map(({ code }) => code)).toEqual(codes);
 });
 
 describe('a path whose MTU is 1,400', () => {
