@@ -71,17 +71,12 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
     // Without --detach, an update that needs the lost node would wait for its deadline.
     const line = command
       .replace('NODE NODE', 'worker1 worker2')
+      .replace('NEW_HOST', 'spare')
       .replace('skep service update', '$& --detach');
     console.log(`${text}: ${line}`);
     const { code, err } = await runOnWorkstation(installation.swarm, line);
-    // An earlier step has turned on full protection, which refuses to remove a Down node with data.
-    if (line.startsWith('skep decommission')) {
-      expect(err).toContain('To do it anyway: --override protected-data');
-      expect(await listNodes()).toContain(dataHost);
-      await installation.run(`${line} --override protected-data --reason 'lost for good'`);
-    }
     // A ping of the lost host fails, and so does a command that reports problems.
-    else if (!line.startsWith('ping ')) expect([0, 7], `${line}\n${err}`).toContain(code);
+    if (!line.startsWith('ping ')) expect([0, 7], `${line}\n${err}`).toContain(code);
     const [tasksAfter, nodesAfter] = await Promise.all([listRunningTasks(), listNodes()]);
     for (const service of servers) {
       const own = tasksBefore.filter((task) => task.startsWith(`${service}.`));
@@ -90,7 +85,7 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
     }
     if (nodesBefore.includes(dataHost) && !nodesAfter.includes(dataHost))
       expect(text, `${line} removed the node with the rows`).toMatch(
-        new RegExp(`data stays on ${dataHost}.*shop_db`),
+        new RegExp(`${dataHost} has data: .*shop_db`),
       );
   };
 
@@ -178,6 +173,9 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
     'say what they stop or leave behind after the database’s node is lost',
     async () => {
       const host = await findDatabaseHost();
+      // An earlier step has turned on full protection, so a lost host with data is replaced, not decommissioned.
+      const spare = await installation.swarm.addHost('spare');
+      await spare.exec(['sh', '-c', (await installation.run('skep host add --allow full')).out]);
       await host.powerOff();
       const problems = await waitForProblems('NODE_DOWN', 'DATA_LEFT_BEHIND');
       const steps = [
