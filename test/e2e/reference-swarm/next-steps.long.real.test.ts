@@ -64,6 +64,9 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
     return out.match(/^.*(?= Running)/gm) ?? [];
   };
 
+  /** A detached update may stop its service only while a later step runs. */
+  const announcedStops = new Set<string>();
+
   /** @param dataHost the host with the database's rows. */
   const runStep = async ({ text, command }: Step, dataHost: string): Promise<void> => {
     if (command === null) return;
@@ -79,9 +82,10 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
     if (!line.startsWith('ping ')) expect([0, 7], `${line}\n${err}`).toContain(code);
     const [tasksAfter, nodesAfter] = await Promise.all([listRunningTasks(), listNodes()]);
     for (const service of servers) {
+      if (new RegExp(`${service} (stops|pauses)`).test(text)) announcedStops.add(service);
       const own = tasksBefore.filter((task) => task.startsWith(`${service}.`));
       if (own.length > 0 && !own.some((task) => tasksAfter.includes(task)))
-        expect(text, `${line} stopped ${service}`).toMatch(new RegExp(`${service} (stops|pauses)`));
+        expect([...announcedStops], `${text}: ${line} stopped ${service}`).toContain(service);
     }
     if (nodesBefore.includes(dataHost) && !nodesAfter.includes(dataHost))
       expect(text, `${line} removed the node with the rows`).toMatch(
