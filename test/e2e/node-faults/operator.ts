@@ -141,6 +141,7 @@ const actions: readonly (readonly [RegExp, Action])[] = [
   [/: du /, deleteLargestFiles],
   [/^Let \S+ connect to /, openAddress],
   [/^Check the MTU, firewall and proxy on the path /, widenRegistryPath],
+  [/^If it takes long, watch the pull /, onEachHost((host, { command }) => runOnHost(host, command))],
   [/: docker pull /, openRegistryIfPullFails],
   [/on every node .*: mkdir /, runOnEveryHost],
   [/: skep /, runSkep],
