@@ -85,7 +85,13 @@ describe.skipIf(engines.kind !== 'real')(
       const bad = await origin.commit({ 'shop/stack.yml': broken }, { subject: 'Name the command' });
       const readProblems = (): Promise<string> => run('skep problems').then(() => '', String);
       const what = `the sync of shop to commit ${bad.slice(0, 7)} failed and was rolled back`;
-      await until(async () => (await readProblems()).includes(what), 'the rollback is listed', timeoutMs);
+      await until(
+        async () =>
+          (await readProblems()).includes(what) ||
+          expect.fail((await run('skep stack history shop; skep problems || true')).out),
+        'the rollback is listed',
+        timeoutMs,
+      );
       await waitForPage('from shop 1');
       await until(() => receiver.received.length > 0, 'a message arrives', timeoutMs);
       const dueAt = Date.now() + messageDueMs;
