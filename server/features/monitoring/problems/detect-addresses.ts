@@ -38,6 +38,19 @@ const listMissingPins = (sources: AddressSources, cluster: Cluster, nodeId: stri
   });
 };
 
+const isOnlyManager = ({ nodes }: Cluster, node: ObservedNode): boolean =>
+  ![...nodes.values()].some((other) => other !== node && other.managerStatus);
+
+/** The only manager cannot join again, and has a problem of its own, which ends a moment before the node's fault. */
+const hasManagerProblem = (hosts: Hosts, cluster: Cluster, node: ObservedNode, host: Host): boolean => {
+  const fault = node.faults?.address;
+  if (!isOnlyManager(cluster, node)) return false;
+  const isRepaired =
+    fault?.cause === 'ADDRESS_CHANGED' &&
+    host.report?.addresses.some(({ address }) => address === fault.address);
+  return isRepaired || (findMovedManager(cluster, hosts)?.isEvident ?? false);
+};
+
 const explainFault = (
   sources: AddressSources,
   cluster: Cluster,
@@ -58,12 +71,11 @@ const explainFault = (
   const { reason, next } = remedyLostAddress(member, fault);
   const rejoin = toTemporaryRejoinStep(member);
   const restore = nextStep(`Give ${host.name} the address ${fault.address} back`);
-  const isOnlyManager = ![...cluster.nodes.values()].some((other) => other !== node && other.managerStatus);
   return {
     what: `${node.hostname} has lost its address, so overlay networks do not reach it`,
     cause: reason,
     next,
-    ...(!isOnlyManager && { alternative: next.command === rejoin.command ? restore : rejoin }),
+    ...(!isOnlyManager(cluster, node) && { alternative: next.command === rejoin.command ? restore : rejoin }),
   };
 };
 
@@ -72,9 +84,7 @@ export const detectAddressFaults = (sources: AddressSources, cluster: Cluster): 
     const { id, hostname, status, faults } = node;
     const host = faults?.address && sources.hosts.findByMember(id);
     if (!faults?.address || !host) return [];
-    const moved = findMovedManager(cluster, sources.hosts);
-    // The only manager cannot join again, and has a problem of its own.
-    if (moved?.node.id === id && moved.isEvident) return [];
+    if (hasManagerProblem(sources.hosts, cluster, node, host)) return [];
     return [
       {
         topic,
