@@ -44,6 +44,8 @@ export const projectOptions = {
     SKEP_MUTATIONS_PER_MINUTE: '1000000',
     SKEP_REVEALS_PER_HOUR: '1000000',
     SKEP_CHECK_WRITES: 'true',
+    // Node's pipes are sockets, so a top-level bash takes them for a remote login and runs the user's ~/.bashrc.
+    SHLVL: '2',
     ...(temporaryFolder && { TMPDIR: temporaryFolder }),
   },
   globalSetup: ['test/support/postgres-setup.ts'],
