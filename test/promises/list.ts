@@ -136,7 +136,7 @@ export const corePromises: readonly ProductPromise[] = [
       },
       {
         test: 'test/server/swarm/nodes/drain.slow.test.ts',
-        name: 'ends when the node is empty, not when drain is set, and reports progress',
+        name: 'fails at the deadline with the tasks that are left, and the node stays in drain',
         broken: {
           file: 'server/swarm/nodes/empty.ts',
           find: 'if (snapshot.left.length > 0) {',
