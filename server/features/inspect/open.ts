@@ -6,7 +6,9 @@ import { createRecordAccess } from './logs/record-access.ts';
 import { createUsageHistory } from './usage/history/history.ts';
 import { createUsage } from './usage/usage.ts';
 
-export type InspectDeps = FeatureDeps & { config: { usageHistory: 'yes' | 'no' } };
+export type InspectDeps = FeatureDeps & {
+  config: { usageHistory: 'yes' | 'no'; clockSpeed: string | null };
+};
 
 export const openInspect = (deps: InspectDeps) => {
   const { config, hosts, events, audit, clock, log } = deps;
@@ -14,6 +16,7 @@ export const openInspect = (deps: InspectDeps) => {
     hosts,
     onHostSample: (...sample): void => usageHistory.recordHost(...sample),
     clock,
+    isClockAccelerated: config.clockSpeed !== null,
   });
   const usageHistory = createUsageHistory({ ...deps, isEnabled: config.usageHistory === 'yes', usage });
   return {

@@ -76,10 +76,13 @@ export const createUsage = ({
   hosts,
   onHostSample,
   clock,
+  isClockAccelerated,
 }: {
   hosts: Pick<Hosts, 'find'>;
   onHostSample: (hostId: string, amounts: HostAmounts, at: Date) => void;
   clock: Clock;
+  /** An accelerated clock multiplies the delay of a report, so it cannot be compared with that of a host. */
+  isClockAccelerated: boolean;
 }) => {
   const records = new Map<string, HostRecord>();
   const isFresh = ({ receivedAtMs }: HostRecord): boolean => clock.monotonicMs() - receivedAtMs < maxAgeMs;
@@ -163,7 +166,8 @@ export const createUsage = ({
       host.receivedAtMs = receivedAtMs;
       host.unreadableDisk = report.unreadableDisk ?? null;
       Object.assign(host.measurements, report.host);
-      if (report.clockMs !== undefined) host.clockOffsets.push(report.clockMs - at.getTime());
+      if (report.clockMs !== undefined && !isClockAccelerated)
+        host.clockOffsets.push(report.clockMs - at.getTime());
       if (host.clockOffsets.length > maxClockSamples) host.clockOffsets.shift();
       updateTasks(host.tasks, report.tasks, at);
       // Rates need a second reading.

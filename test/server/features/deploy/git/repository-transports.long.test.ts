@@ -163,10 +163,7 @@ describe('repositories over HTTPS and SSH', () => {
     const before = await show('idle');
     await origin.commit({ 'shop.yml': toStackFile({ web: service('2') }), data: randomBytes(1_500_000) });
     await waitForProblem(system, 'FETCH_OVERDUE');
-    // The server's clock really was behind that of the host while it was frozen.
-    const problems = (await listProblems(system)).filter(
-      ({ severity, kind }) => severity !== 'NOTE' && kind !== 'CLOCK_DIFFERENCE',
-    );
+    const problems = (await listProblems(system)).filter(({ severity }) => severity !== 'NOTE');
     expect(problems.map(({ kind }) => kind)).toEqual(['FETCH_OVERDUE']);
     expect([(await show('idle')).head, await readAuditHead(system.graphql)]).toEqual([
       before.head,

@@ -69,9 +69,8 @@ describe('ephemeral hosts', () => {
     await fixture.waitUntilRemoved(plain);
     expect(await fixture.readHost(withData.hostId)).toMatchObject({ node: { id: withData.nodeId } });
     expect(await countFreeUses()).toBe(1);
-    // On a busy machine, the fast clock turns a slow message into a difference between the clocks.
     const problems = (await readProblemHistory(system.dir)).filter(
-      ({ kind }) => kind !== 'CLOCK_DIFFERENCE' && kind !== 'AGENT_RUNTIME_UNSUPPORTED',
+      ({ kind }) => kind !== 'AGENT_RUNTIME_UNSUPPORTED',
     );
     expect(JSON.stringify(problems)).not.toContain(plain.host.hostname);
     const { outages } = await system.graphql('{ outages { edges { node { nodeId } } } }');

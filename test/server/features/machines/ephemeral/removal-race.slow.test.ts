@@ -44,8 +44,8 @@ it('lists no problem for a host that is removed during a refresh of the problems
   await reachFailpoint('note');
 
   const subjectIds = [machine.hostId, machine.nodeId];
-  const problems = (await readProblemHistory(system.dir)).filter(
-    ({ id, kind }) => kind !== 'CLOCK_DIFFERENCE' && subjectIds.some((subjectId) => id.includes(subjectId)),
+  const problems = (await readProblemHistory(system.dir)).filter(({ id }) =>
+    subjectIds.some((subjectId) => id.includes(subjectId)),
   );
   expect(problems).toEqual([]);
 });
