@@ -1,5 +1,6 @@
 // Resolves the names that users type to the objects and ids that the API expects.
 
+import { isDockerInterface } from '../shared/docker-interface.ts';
 import { isLoopbackHost } from '../shared/loopback.ts';
 import { toSingleLine } from '../shared/printable.ts';
 import { isSameMachine } from '../shared/similar-names.ts';
@@ -193,9 +194,8 @@ export const getSelectedClusterId = async (session: Session): Promise<string | u
  */
 export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string | null =>
   swarm?.nodeAddress ??
-  addresses.find(
-    ({ address, interface: name }) => !/^(docker|br-|veth)/.test(name) && !isLoopbackHost(address),
-  )?.address ??
+  addresses.find(({ address, interface: name }) => !isDockerInterface(name) && !isLoopbackHost(address))
+    ?.address ??
   null;
 
 export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =>

@@ -1,13 +1,12 @@
 // Lists the host's network interfaces. Node omits one that has lost its link, so a pulled cable would look like a lost address.
+
 import { SocketAddress } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { isDockerInterface } from '../../shared/docker-interface.ts';
 import { readProcFile } from './engine-network.ts';
 
 type Interfaces = Record<string, { address: string; cidr: string | null; internal: boolean }[] | undefined>;
 type Sources = { listLinked: () => Interfaces; readTable: (name: string) => string | null };
-
-/** Docker's own interfaces lose their link whenever their last container ends. */
-const dockerInterfacePattern = /^(docker|br-|veth)/;
 
 function listAssignedAddresses(readTable: Sources['readTable']): string[] {
   const ipv4 = (readTable('fib_trie') ?? '').match(/[\d.]+(?=\n(?:\s+\/.*\n)*?\s+\/32 host LOCAL)/g) ?? [];
@@ -24,10 +23,13 @@ export function createInterfaceReader({ listLinked, readTable }: Sources): () =>
     const interfaces = listLinked();
     const linked = Object.values(interfaces).flatMap((entries = []) => entries.map(({ address }) => address));
     for (const [name, entries = []] of Object.entries(previous)) {
-      if (name in interfaces || dockerInterfacePattern.test(name)) continue;
+      // Docker's own interfaces lose their link whenever their last container ends.
+      if (name in interfaces || isDockerInterface(name)) continue;
       const assigned = listAssignedAddresses(readTable);
-      const kept = entries.filter(({ address }) => assigned.includes(address) && !linked.includes(address));
-      if (kept.length > 0) interfaces[name] = kept;
+      const retained = entries.filter(
+        ({ address }) => assigned.includes(address) && !linked.includes(address),
+      );
+      if (retained.length > 0) interfaces[name] = retained;
     }
     previous = interfaces;
     return interfaces;

@@ -1,6 +1,8 @@
 // Determines the URLs for browsers and agents, from the settings or from this machine's address.
+
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
+import { isDockerInterface } from '../../shared/docker-interface.ts';
 import type { Config } from '../config/config.ts';
 import { isUnusableAddress } from '../hosts/addresses.ts';
 
@@ -33,7 +35,7 @@ const readInterfaces = (): ReturnType<typeof networkInterfaces> => {
 export const getMachineAddress = (): string => {
   const defaultInterface = findDefaultInterface();
   const rank = (name: string, family: string): number =>
-    (name === defaultInterface ? 0 : /^(docker|br-|veth)/.test(name) ? 4 : 2) + (family === 'IPv4' ? 0 : 1);
+    (name === defaultInterface ? 0 : isDockerInterface(name) ? 4 : 2) + (family === 'IPv4' ? 0 : 1);
   const [first] = Object.entries(readInterfaces())
     .flatMap(([name, addresses]) =>
       (addresses ?? []).map(({ address, family }) => ({ address, rank: rank(name, family) })),

@@ -2,6 +2,7 @@
 
 import { isIP } from 'node:net';
 import type { HostReport } from '../../protocol/report.ts';
+import { isDockerInterface } from '../../shared/docker-interface.ts';
 import { isLoopbackHost } from '../../shared/loopback.ts';
 import { managerPort } from './preflight/pairs.ts';
 
@@ -21,7 +22,7 @@ export const parseManagerPort = (address: string | null): number =>
 export const listCandidateAddresses = ({ addresses }: HostReport): Address[] =>
   addresses.filter(
     ({ address, interface: name }) =>
-      address.includes('.') && !isLoopbackHost(address) && !/^(docker|br-|veth)/.test(name),
+      address.includes('.') && !isLoopbackHost(address) && !isDockerInterface(name),
   );
 
 /**

@@ -1,5 +1,7 @@
 // Finds the address at which a member receives the traffic of overlay networks.
+
 import { isIP } from 'node:net';
+import { isDockerInterface } from '../../../shared/docker-interface.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { HostDeps } from '../deps.ts';
 import type { Host } from '../host.ts';
@@ -19,7 +21,7 @@ const maxRereadMs = 900_000;
 /** Docker's bridges have the same addresses on every host. */
 const listOtherAddresses = ({ report }: Host, nodeAddress: string): string[] =>
   (report?.addresses ?? [])
-    .filter(({ address, interface: name }) => address !== nodeAddress && !/^(docker|br-|veth)/.test(name))
+    .filter(({ address, interface: name }) => address !== nodeAddress && !isDockerInterface(name))
     .map(({ address }) => address);
 
 /** A worker keeps its id when a restart of Docker gives it another address. */

@@ -1,4 +1,5 @@
 // Derives a host's display state and usable addresses.
+import { isDockerInterface } from '../../../shared/docker-interface.ts';
 import { isLoopbackHost } from '../../../shared/loopback.ts';
 import type { HostSummaryFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
@@ -55,9 +56,7 @@ export const isAvailableToJoin = ({ status, swarm }: HostSummary): boolean =>
 /**
  * Returns the addresses at which other hosts may reach this one. Addresses of Docker’s own bridges come last.
  */
-export const getReachableAddresses = ({ addresses }: HostSummary): HostSummary['addresses'] => {
-  const isDockerInterface = (name: string) => /^(docker|br-|veth)/.test(name);
-  return addresses
+export const getReachableAddresses = ({ addresses }: HostSummary): HostSummary['addresses'] =>
+  addresses
     .filter(({ address }) => !isLoopbackHost(address) && !/^(169\.254\.|fe[89ab])/i.test(address))
     .toSorted((a, b) => Number(isDockerInterface(a.interface)) - Number(isDockerInterface(b.interface)));
-};
