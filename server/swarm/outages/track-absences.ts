@@ -35,12 +35,15 @@ export const createAbsenceTracker = ({ hosts, clock }: { hosts: Hosts; clock: Cl
   const runs = new Map(hosts.list().map(({ id, engineRun }) => [id, engineRun]));
   /** The hosts that have reported on their current connection. The stored report of any other may be outdated. */
   const reporting = new Set<string>();
+  /** The hosts whose outage has ended before their agent saw the engine again. Their last run may be outdated. */
+  const recoveredEarly = new Set<string>();
 
   const begin = ({ id, membership }: Host, cause: OutageCause, start: Moment, hasTimedOut = false): void => {
     const current = absences.get(id);
     if (!membership || (current?.end === null && current.nodeId === membership.nodeId)) return;
     const { nodeId } = membership;
-    absences.set(id, { nodeId, cause, start, hasTimedOut, end: null, runBefore: runs.get(id) });
+    const runBefore = recoveredEarly.has(id) ? undefined : runs.get(id);
+    absences.set(id, { nodeId, cause, start, hasTimedOut, end: null, runBefore });
   };
 
   return {
@@ -54,8 +57,10 @@ export const createAbsenceTracker = ({ hosts, clock }: { hosts: Hosts; clock: Cl
       const isHanging = getEngineError(host.report)?.code === 'ENGINE_TIMEOUT';
       if (fault) begin(host, toOutageCause(fault), { at: clock.now(), isExact: isExact && !isHanging });
       runs.set(hostId, host.engineRun);
+      if (host.report.swarm?.localState !== 'ACTIVE') return;
+      recoveredEarly.delete(hostId);
       const absence = absences.get(hostId);
-      if (absence && host.report.swarm?.localState === 'ACTIVE') absence.end ??= { at: clock.now(), isExact };
+      if (absence) absence.end ??= { at: clock.now(), isExact };
     },
     noteHostChange: (host: Host): void => {
       if (host.status === 'CONNECTED' || !reporting.delete(host.id) || host.status !== 'DISCONNECTED') return;
@@ -64,8 +69,12 @@ export const createAbsenceTracker = ({ hosts, clock }: { hosts: Hosts; clock: Cl
       const at = new Date((lastSeenAt ?? clock.now()).getTime() - (hasTimedOut ? heartbeatMs : 0));
       begin(host, 'HOST_UNREACHABLE', { at, isExact: !hasTimedOut }, hasTimedOut);
     },
+    /** Call it when an outage ends, so that its restart does not also prove a later one. */
+    noteRecovery: (hostId: string): void => {
+      if (absences.get(hostId)?.end === null) recoveredEarly.add(hostId);
+    },
     forgetHost: (hostId: string): void => {
-      for (const collection of [absences, runs, reporting]) collection.delete(hostId);
+      for (const collection of [absences, runs, reporting, recoveredEarly]) collection.delete(hostId);
     },
     list: (): ReadonlyMap<string, Absence> => absences,
     delete: (hostId: string): void => void absences.delete(hostId),

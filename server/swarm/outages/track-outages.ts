@@ -203,8 +203,10 @@ export const createOutageTracker = async ({
     if (!ongoing.has(node.id) && !isPlanned) open(evidence, suspect);
     const outage = ongoing.get(node.id);
     const end = outage && findOutageEnd(evidence, outage);
-    if (outage && end) close(outage, 'RECOVERED', end);
-    else if (outage) refineCause(evidence, suspect, outage);
+    if (outage && end) {
+      close(outage, 'RECOVERED', end);
+      if (host) absences.noteRecovery(host.id);
+    } else if (outage) refineCause(evidence, suspect, outage);
     if (ongoing.has(node.id) || !listing.upSince || (absence && !end && !isAbsenceDisproved(evidence)))
       return;
     if (host) absences.delete(host.id);
