@@ -14,7 +14,9 @@ const confirmDialog = async (device: InputDevice, title: string, reason: string)
   const dialog = getDialog(device);
   await device.type(dialog.getByRole('textbox', { name: 'Reason' }), reason);
   await device.press(dialog.getByRole('button', { name: title, exact: true }));
-  await dialog.waitFor({ state: 'detached' });
+  await dialog.waitFor({ state: 'detached' }).catch(async (cause) => {
+    throw new Error(`the dialog stays open: ${await dialog.innerText()}`, { cause });
+  });
 };
 
 const openPage = (device: InputDevice, name: string): Promise<void> =>
