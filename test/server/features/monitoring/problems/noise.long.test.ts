@@ -75,7 +75,7 @@ it('lists only what a failed node has stopped under that node, also after a rest
   await create('old', 'node.role==worker', {
     RestartPolicy: { Condition: 'any', Delay: 1e9, MaxAttempts: 1 },
   });
-  await until(async () => (await problems.list()).length === 1, 'old is listed');
+  await until(async () => 'old' in (await readParents()), 'old is listed');
   getSimulatedEngine(worker.host).rejectTasks();
   await passSeconds(90);
   await changeWorker('updateNodeLabels', { remove: ['ssd'] });
