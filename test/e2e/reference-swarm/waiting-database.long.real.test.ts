@@ -97,9 +97,17 @@ describe.skipIf(engines.kind !== 'real')(
       expect(installation.swarm.countRuns('shop_db')).toBe(runs);
     });
 
-    it('is restarted by a maintenance after an update with docker', async () => {
+    it('is restarted once after an update with docker in a maintenance', async () => {
+      const runs = installation.swarm.countRuns('shop_db');
       const steps = await changeInMaintenance('docker service update -d --label-add owner=dba shop_db');
-      expect(steps).toContain('restart service');
+      // The maintenance and the follow-up of the pin's hold both notice the task. The first one restarts it.
+      const operations = JSON.parse(await run('skep op ls --format json'));
+      const restarts = [
+        ...steps.filter((name) => name === 'restart service'),
+        ...operations.filter(({ action, unchanged }: any) => action === 'restartAfterPinHold' && !unchanged),
+      ];
+      expect(restarts).toHaveLength(1);
+      expect(installation.swarm.countRuns('shop_db')).toBe(runs + 1);
     });
 
     it('is explained after an update with docker while the node is off', async () => {
