@@ -63,14 +63,14 @@ test('values of driver options that an earlier version wrote are removed at the 
   expect(readFileSync(path, 'utf8')).toContain('"Options":{"token":"[redacted]"}');
 });
 
-test('keeps all earlier entries, at whichever byte the last append was cut', () => {
+test('keeps all earlier entries, at whichever byte the last append was cut', async () => {
   const journal = openJournal({ folder });
   journal.accepted('a', command);
   journal.started('a');
   const whole = readLines();
   journal.result('a', { outcome: 'FAILED', failure: { code: 'NO_LEADER', message: 'żółw 🐢' } });
   const end = readLines();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: whole.length, max: end.length - 1 }), (cut) => {
       writeFileSync(path, end.subarray(0, cut));
       const again = openJournal({ folder });

@@ -82,7 +82,7 @@ const plainStack = parse('s', 'services: {a: {image: x}}');
 const plainSpec: any = plainStack.services[0]?.spec;
 const withSpec = (spec: any): StackSpecs => ({ ...toSpecs(plainStack), services: [{ name: 's_a', spec }] });
 
-it('keeps any text in values and keys', () => {
+it('keeps any text in values and keys', async () => {
   const pieces = [
     '$',
     '{',
@@ -119,7 +119,7 @@ it('keeps any text in values and keys', () => {
   );
   pieces.push('\u001b', '\u00a0', '😀', '__proto__', 'x-');
   const text = fc.array(fc.constantFrom(...pieces), { maxLength: 5 }).map((parts) => parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (key, value) => {
       const base = plainSpec.TaskTemplate.ContainerSpec;
       const ContainerSpec = {

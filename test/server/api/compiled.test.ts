@@ -219,10 +219,10 @@ const query = schema.getQueryType();
 if (!query) throw new Error('no query type');
 
 describe('a compiled query', () => {
-  it('returns the same result as graphql, or falls back to it', () => {
+  it('returns the same result as graphql, or falls back to it', async () => {
     const planOf = createCompileQuery(schema);
     const counts = { same: 0, left: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(anyNode, { maxLength: 5 }),
         fc.array(service, { maxLength: 3 }),

@@ -131,9 +131,9 @@ const ours = fc.record({
 });
 
 describe('the quorum rule against a model', () => {
-  it('allows no sequence of steps that loses the majority, even with multi-target calls and external changes between them', () => {
+  it('allows no sequence of steps that loses the majority, even with multi-target calls and external changes between them', async () => {
     let steps = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }),
         fc.integer({ min: 0, max: 2 }),

@@ -78,9 +78,9 @@ describe('the inline content of a config', () => {
   });
 });
 
-it('a line diff has exactly the lines of both texts', () => {
+it('a line diff has exactly the lines of both texts', async () => {
   const lines = fc.array(fc.constantFrom('a', 'b', 'c'));
-  fc.assert(
+  await fc.assert(
     fc.property(lines, lines, (old, next) => {
       const diff = diffLines(old.join('\n'), next.join('\n'));
       const without = (kind: string) => diff.filter((line) => line.kind !== kind).map(({ text }) => text);

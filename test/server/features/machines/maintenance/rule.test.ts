@@ -123,12 +123,12 @@ it('reports which node it waits for, and why', () => {
   expect(wait('m2', [], observed(oneDown, 'm0'))).toBeNull();
 });
 
-it('never exceeds the limit and never loses quorum, whatever else fails and recovers', () => {
+it('never exceeds the limit and never loses quorum, whatever else fails and recovers', async () => {
   const event = fc.record({
     kind: fc.constantFrom('take', 'take', 'restart', 'finish', 'dies', 'returns', 'drainedByHand'),
     which: fc.nat(20),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(3, 5, 7),
       fc.nat(3),

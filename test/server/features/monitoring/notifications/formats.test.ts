@@ -53,8 +53,8 @@ const toNotification = ([what = '', cause = '', step = '', command = '']: string
 const format = (type: Parameters<typeof formatNotification>[0], texts: string[]) =>
   JSON.parse(formatNotification(type, toNotification(texts), new Date(0), 'https://skep.example'));
 
-it.each(['SLACK', 'DISCORD', 'NTFY'] as const)('%s accepts any problem', (type) => {
-  fc.assert(
+it.each(['SLACK', 'DISCORD', 'NTFY'] as const)('%s accepts any problem', async (type) => {
+  await fc.assert(
     fc.property(fc.array(text, { minLength: 4, maxLength: 4 }), (texts) => {
       const body = format(type, texts);
       bodySchemas[type].parse(type === 'NTFY' ? { ...body, topic: 't' } : body);
