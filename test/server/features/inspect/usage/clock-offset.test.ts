@@ -11,7 +11,7 @@ it.each([
   ['follows a clock that was corrected', [5_000, 1, 2, 1], false, 2],
   ['shows a clock that is behind', [-5_010, -5_000, -5_020], false, -5_000],
   ['is unknown on an accelerated clock', [5_000, 5_000, 5_000], true, null],
-])('the offset %s', (_, offsetsMs, isClockAccelerated, expected) => {
+])('the offset %s', async (_, offsetsMs, isClockAccelerated, expected) => {
   const usage = createUsage({
     hosts: { find: () => null },
     onHostSample: () => {},
@@ -20,6 +20,6 @@ it.each([
   });
   for (const offsetMs of offsetsMs)
     usage.record('host', { host: {} as never, tasks: [], clockMs: nowMs + offsetMs });
-  usage.stop();
+  await usage.stop();
   expect(usage.clockAheadMs('host')).toBe(expected);
 });
