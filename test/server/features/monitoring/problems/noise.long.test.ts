@@ -84,7 +84,7 @@ it('lists only what a failed node has stopped under that node, also after a rest
   await Promise.all([worker.host.powerOff(), worker.agent.end()]);
   await until(async () => (await readParents()).db === 'NODE_DOWN', 'db is listed under the node', 60_000);
   const parents = { db: 'NODE_DOWN', old: null, shop: null };
-  expect(await readParents()).toEqual(parents);
+  expect(await readParents(), JSON.stringify(await listEvents('old'))).toEqual(parents);
   expect(await problems.find('TASKS_MISSING', 'shop')).toMatchObject({
     cause: expect.stringContaining('removed ssd=yes'),
     nextStep: { command: expect.stringContaining('--label-add ssd=yes') },
