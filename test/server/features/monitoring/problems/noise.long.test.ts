@@ -76,6 +76,11 @@ it('lists only what a failed node has stopped under that node, also after a rest
     RestartPolicy: { Condition: 'any', Delay: 1e9, MaxAttempts: 1 },
   });
   await until(async () => 'old' in (await readParents()), 'old is listed');
+  await until(
+    async () =>
+      (await listTasks(manager.host)).filter(({ Status }) => Status.State === 'rejected').length === 2,
+    'both attempts of old are rejected',
+  );
   getSimulatedEngine(worker.host).rejectTasks();
   await passSeconds(90);
   await changeWorker('updateNodeLabels', { remove: ['ssd'] });
