@@ -8,7 +8,7 @@ import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../../../swar
 import { isUntouched } from '../../../swarm/clusters/line-attempts.ts';
 import { mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
 import { findHostOfNode } from '../../../swarm/nodes/node-host.ts';
-import { type EphemeralHost, hasVanished } from './absence.ts';
+import { type EphemeralHost, hasLeftSwarm, hasVanished } from './absence.ts';
 
 /** `node` is the one that is not ephemeral. */
 export type SharedOutage = { cluster: Cluster; node: ObservedNode; hosts: Host[] };
@@ -40,7 +40,8 @@ export const findSharedOutages = (
   isKept: (host: Host) => boolean,
 ): SharedOutage[] =>
   [...groupBy(entries, ({ line }) => line.id).values()].flatMap((ofLine) => {
-    const vanished = ofLine.filter(hasVanished);
+    // A host that reports its leave has power and a network.
+    const vanished = ofLine.filter((entry) => hasVanished(entry) && !hasLeftSwarm(entry.host));
     const cluster = vanished[0]?.cluster;
     if (!cluster) return [];
     for (const node of listLostNodes(hosts, cluster, operations)) {
