@@ -150,11 +150,15 @@ describe.skipIf(browserSkipReason)(
       const cause = `${'starting '.repeat(10)}parameter not set`;
       const { ID } = (await createWithDocker('forum', `echo ${cause}; exit 1`, 1)) as { ID: string };
       await open('forum');
+      // Overview shows the same output until the page of the stack has loaded.
+      await page.getByRole('heading', { level: 1, name: 'forum', exact: true }).waitFor();
       await page.setViewportSize({ width: 390, height: 844 });
       const log = page.locator('[data-failed-task] pre', { hasText: cause });
       expect(await log.evaluate((pre) => pre.scrollWidth - pre.clientWidth)).toBe(0);
       // Each problem has a menu of its own.
-      expect(await page.locator('.i-more:visible:not([data-problem] *)').count()).toBe(1);
+      const menus = page.locator('.i-more:visible:not([data-problem] *)');
+      await menus.first().waitFor();
+      expect(await menus.count()).toBe(1);
       await page.setViewportSize({ width: 1400, height: 900 });
       await callDocker(at(swarm.system.members, 0).host, 'DELETE', `/services/${ID}`);
     });
