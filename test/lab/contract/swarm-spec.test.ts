@@ -214,10 +214,19 @@ describeContract('the swarm spec', (lab) => {
     const keyOf = async (): Promise<string> =>
       JSON.parse((await first.api.call('GET', '/swarm/unlockkey')).text).UnlockKey;
     const id = await getNodeId(second);
+    const listManagers = async () => (await first.api.nodes()).filter((node) => node.ManagerStatus);
     await until(async () => {
-      expect((await first.api.node(id)).ManagerStatus?.Reachability).toBe('reachable');
+      const reachable = (await listManagers()).filter(
+        (node) => node.ManagerStatus?.Reachability === 'reachable',
+      );
+      expect(reachable).toHaveLength(3);
     });
     await second.host.stop();
+    // Any manager may have won the election after their restart, and the rotation needs a leader.
+    await until(async () => {
+      const leaders = (await listManagers()).filter((node) => node.ManagerStatus?.Leader && node.ID !== id);
+      expect(leaders).toHaveLength(1);
+    });
     await second.host.start();
     const unlock = (key: string) => second.api.call('POST', '/swarm/unlock', { UnlockKey: key });
     await until(async () => expect((await second.api.info()).Swarm.LocalNodeState).toBe('locked'));
