@@ -56,10 +56,8 @@ const readAll = async (response: IncomingMessage): Promise<string> => {
   return Buffer.concat(chunks).toString('utf8');
 };
 
-/**
- * The longest measured wait is 20 seconds, so a call to an engine that is silent for much longer is aborted.
- */
-const responseTimeoutMs = 45_000;
+/** This only catches a hang. An unlock responds after an election, which has taken more than 45 seconds. */
+const responseTimeoutMs = 150_000;
 
 /** Connects on demand, so the engine may stop and start between calls. */
 export const createEngineClient = (socketPath: string): EngineClient => {
