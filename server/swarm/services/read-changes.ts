@@ -5,6 +5,7 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../tasks/out-of-memory.ts';
 import { parseTasks } from '../tasks/tasks.ts';
+import { createServiceMark, getValidMark, type ServiceMark } from './service-marks.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
 
@@ -24,13 +25,10 @@ export type ReadChanges = ReturnType<typeof createReadChanges>;
  * The version marks that agents sent with their data, by service id. `isWhole` means that all services were
  * read once.
  */
-type Marks = { services: Map<string, string>; tasks: Map<string, string>; isWhole: boolean };
-/** @param isCached whether the data is still cached. If not, the agent must send it again. */
-const toKnownMarks = (
-  marks: Map<string, string>,
-  ids: readonly string[],
-  isCached: (id: string) => boolean,
-): Record<string, string> => Object.fromEntries(ids.map((id) => [id, (isCached(id) && marks.get(id)) || '']));
+type Marks = { services: Map<string, ServiceMark>; tasks: Map<string, string>; isWhole: boolean };
+/** @param getMark returns an empty mark if the agent must send the data again. */
+const toKnownMarks = (ids: readonly string[], getMark: (id: string) => string): Record<string, string> =>
+  Object.fromEntries(ids.map((id) => [id, getMark(id)]));
 
 /** The limit for one engine call. 1,000 tasks are 1 MB. */
 const maxTasks = 1_000;
@@ -84,7 +82,7 @@ export const createReadChanges = ({
     const body = {
       kind: 'ReadServiceTasks',
       services,
-      known: toKnownMarks(marks, services, hasTasks),
+      known: toKnownMarks(services, (id) => (hasTasks(id) && marks.get(id)) || ''),
     } as const;
     const { tasks: changed, of } = await queryManager(deps, clusterId, body, timeoutMs);
     const tasks = parseTasks(changed);
@@ -116,7 +114,9 @@ export const createReadChanges = ({
         ids,
         known: isFirst
           ? {}
-          : toKnownMarks(marks.services, queriedIds, (id) => state.service(clusterId, id) !== null),
+          : toKnownMarks(queriedIds, (id) =>
+              getValidMark(marks.services.get(id), state.service(clusterId, id)),
+            ),
       } as const;
       const response = await queryManager(deps, clusterId, body);
       const found = await mapInSlices(response.services, (service) => engineServiceSchema.parse(service));
@@ -129,7 +129,10 @@ export const createReadChanges = ({
         gone: isFirst ? null : gone,
         acknowledge: () => {
           marks.isWhole ||= isWhole;
-          for (const [id, mark] of Object.entries(response.marks ?? {})) marks.services.set(id, mark);
+          for (const service of found) {
+            const mark = response.marks?.[service.id];
+            if (mark !== undefined) marks.services.set(service.id, createServiceMark(mark, service));
+          }
           for (const id of gone) {
             marks.services.delete(id);
             marks.tasks.delete(id);
