@@ -212,23 +212,26 @@ describe('a large request', () => {
       idempotencyKey: '\u0001'.repeat(200),
       waitSeconds: 0,
     };
-    const { result: busy, bytes } = await measure(async () =>
-      waitForOperation(system.graphql, (await perform('updateNodeLabels', input)).id),
-    );
-    expect(busy).toMatchObject({
-      state: 'REFUSED',
-      failure: { code: 'BUSY' },
-      warnings: [{ code: 'SHORTENED' }],
-    });
-    expect(bytes).toBeLessThanOrEqual(maxBytes);
-    const records = await readAuditRecords(system.graphql, { operation: busy.id });
-    expect(records.map(({ phase }) => phase)).toEqual(['INTENT', 'OUTCOME']);
-    expect(JSON.stringify(at(records, 0).input)).toMatch(/\[shortened: \d+ more (characters|items)\]/);
-    expect(JSON.stringify(records)).not.toContain('a1a1');
+    // Five seconds after this refusal, a repetition would be a new attempt.
+    await system.withFrozenClock(async () => {
+      const { result: busy, bytes } = await measure(async () =>
+        waitForOperation(system.graphql, (await perform('updateNodeLabels', input)).id),
+      );
+      expect(busy).toMatchObject({
+        state: 'REFUSED',
+        failure: { code: 'BUSY' },
+        warnings: [{ code: 'SHORTENED' }],
+      });
+      expect(bytes).toBeLessThanOrEqual(maxBytes);
+      const records = await readAuditRecords(system.graphql, { operation: busy.id });
+      expect(records.map(({ phase }) => phase)).toEqual(['INTENT', 'OUTCOME']);
+      expect(JSON.stringify(at(records, 0).input)).toMatch(/\[shortened: \d+ more (characters|items)\]/);
+      expect(JSON.stringify(records)).not.toContain('a1a1');
 
-    expect((await perform('updateNodeLabels', input)).id).toBe(busy.id);
-    const changedAtEnd = { ...input, set: [...input.set, { key: 'last' }] };
-    expect((await perform.error('updateNodeLabels', changedAtEnd)).code).toBe('IDEMPOTENCY_CONFLICT');
+      expect((await perform('updateNodeLabels', input)).id).toBe(busy.id);
+      const changedAtEnd = { ...input, set: [...input.set, { key: 'last' }] };
+      expect((await perform.error('updateNodeLabels', changedAtEnd)).code).toBe('IDEMPOTENCY_CONFLICT');
+    });
     holder.release();
     await waitForOperation(system.graphql, holder.id);
   });
