@@ -7,6 +7,7 @@ import type { Database } from '../../platform/database/database.ts';
 import type { Seal } from '../../platform/seal.ts';
 import { mapInSlices, yieldToEventLoop } from '../../platform/time-slices.ts';
 import { restartsAfterSuccess } from '../services/kinds/service-kind.ts';
+import { getServiceFingerprint } from '../services/service-marks.ts';
 import { createSwarmState, type SwarmState } from '../services/state.ts';
 import { engineServiceSchema, type Service } from '../services/swarm-service.ts';
 import type { Task } from '../tasks/tasks.ts';
@@ -40,10 +41,9 @@ export const parseKey = (key: string): { kind: string; serviceId: string } => {
 export const toSealContext = (clusterId: string, key: string): string => `last known ${clusterId} ${key}`;
 
 export const toServiceRow = (service: Service, raw: AnnotatedService, withValues: boolean): RowDraft => {
-  const { id, version, runningTasks, desiredTasks, completedTasks, updateStatus } = service;
-  const mark = [version, runningTasks, desiredTasks, completedTasks, updateStatus?.state].join(' ');
+  const mark = getServiceFingerprint(service);
   return {
-    key: toServiceKey(id),
+    key: toServiceKey(service.id),
     mark: withValues ? `${mark}${valuesSuffix}` : mark,
     getContent: () => (withValues ? raw : redactFields(raw, '')),
   };

@@ -9,14 +9,15 @@ type MarkedFields = Pick<
 /** `fingerprint` describes the service as the agent sent it with this mark. */
 export type ServiceMark = { mark: string; fingerprint: string };
 
-const getFingerprint = (service: MarkedFields): string => {
+/** Last known rows store it, so a new format makes a server write them all again. */
+export const getServiceFingerprint = (service: MarkedFields): string => {
   const { version, runningTasks, desiredTasks, completedTasks, updateStatus } = service;
   return [version, runningTasks, desiredTasks, completedTasks, updateStatus?.state].join(' ');
 };
 
 export const createServiceMark = (mark: string, service: MarkedFields): ServiceMark => ({
   mark,
-  fingerprint: getFingerprint(service),
+  fingerprint: getServiceFingerprint(service),
 });
 
 /**
@@ -25,4 +26,4 @@ export const createServiceMark = (mark: string, service: MarkedFields): ServiceM
  * @returns an empty mark if the agent must send the service again.
  */
 export const getValidMark = (stored: ServiceMark | undefined, cached: MarkedFields | null): string =>
-  stored && cached && stored.fingerprint === getFingerprint(cached) ? stored.mark : '';
+  stored && cached && stored.fingerprint === getServiceFingerprint(cached) ? stored.mark : '';
