@@ -59,6 +59,13 @@ describeContract('a new beginning', (lab) => {
     const id = await getNodeId(lab.member(1));
     await update({ EncryptionConfig: { AutoLockManagers: true } });
     const { UnlockKey } = JSON.parse((await api.call('GET', '/swarm/unlockkey')).text);
+    // A real engine encrypts its own key in the background. A restart of its node meanwhile can hang.
+    if (host.exec)
+      await until(async () =>
+        expect(await host.exec?.(['cat', '/var/lib/docker/swarm/certificates/swarm-node.key'])).toContain(
+          'ENCRYPTED',
+        ),
+      );
     // A real engine may still hold the key of before: then it answers 500, and says that the password is wrong.
     const response = await forceNewCluster();
     expect([500, 503]).toContain(response.status);
