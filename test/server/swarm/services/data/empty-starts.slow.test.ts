@@ -173,20 +173,24 @@ it('warns about a renamed stack, before and after its deployment', async () => {
 
 it('leads back from an image that writes to an anonymous volume', async () => {
   await deploy('pg');
-  // A simulated image declares no volume, so the spec does.
-  await swarm.updateWithDocker('pg_db', ({ TaskTemplate: { ContainerSpec } }) => {
-    ContainerSpec.Image = 'postgres:18-alpine';
-    ContainerSpec.Mounts.push({ Type: 'volume', Target: '/var/lib/postgresql' });
+  getSimulatedEngine(worker.host).fault({ match: 'GET /system/df', kind: 'delay', delayMs: 400 });
+  // After a slow measurement, the next one is due only when the task no longer counts as new.
+  const problem = await swarm.system.withFrozenClock(async () => {
+    // A simulated image declares no volume, so the spec does.
+    await swarm.updateWithDocker('pg_db', ({ TaskTemplate: { ContainerSpec } }) => {
+      ContainerSpec.Image = 'postgres:18-alpine';
+      ContainerSpec.Mounts.push({ Type: 'volume', Target: '/var/lib/postgresql' });
+    });
+    const volume = await until(async () => {
+      const name = getAnonymousVolume(worker.host, 'pg_db');
+      // This preview measures the volume, which is still empty.
+      const preview =
+        readVolume(worker.host, name) && (await swarm.dryRun('removeService', { service: 'pg_db' }));
+      return preview && !findWarning(preview, 'ANONYMOUS_DATA') && name;
+    }, 'the new task runs');
+    writeVolume(worker.host, volume, { base: '1' });
+    return waitForProblem('ANONYMOUS_DATA', 'pg_db');
   });
-  const volume = await until(async () => {
-    const name = getAnonymousVolume(worker.host, 'pg_db');
-    // This preview measures the volume, which is still empty.
-    const preview =
-      readVolume(worker.host, name) && (await swarm.dryRun('removeService', { service: 'pg_db' }));
-    return preview && !findWarning(preview, 'ANONYMOUS_DATA') && name;
-  }, 'the new task runs');
-  writeVolume(worker.host, volume, { base: '1' });
-  const problem = await waitForProblem('ANONYMOUS_DATA', 'pg_db');
   expect(problem).toMatchObject({
     severity: 'ERROR',
     nextStep: { command: expect.stringContaining('--image bb:1 ') },
