@@ -135,10 +135,13 @@ export const loadAttribution = async (
       ({ valueJson }) => valueJson === serialized || valueJson === JSON.stringify(anyValue),
     );
     // A command without a result may not have taken effect yet, so its expectation may be needed for the next
-    // read.
-    const isDone = ({ answeredAt: at }: ExpectationRow): boolean =>
-      at !== null && Date.parse(at) <= began.getTime();
-    const found = matching.findLast(isDone) ?? matching.at(-1);
+    // read. It is still a likelier cause than an earlier command that has failed, or whose effect never appeared.
+    const isDone = ({ commandState, answeredAt: at }: ExpectationRow): boolean =>
+      commandState === 'DONE' && at !== null && Date.parse(at) <= began.getTime();
+    const found =
+      matching.findLast(isDone) ??
+      matching.findLast(({ commandState }) => !hasCommandFailed(commandState)) ??
+      matching.at(-1);
     if (!found) return null;
     // Earlier expectations for the same path were superseded between two reads.
     for (const row of candidates) if (row.id <= found.id) settledIds.add(row.id);

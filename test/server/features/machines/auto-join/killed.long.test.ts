@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { restartKilledServer } from '../../../../support/kill-at-failpoint.ts';
 import { waitForAgents, waitUntilIdle } from '../../../../support/operations.ts';
 import { until } from '../../../../support/until.ts';
+import { getSimulatedEngine } from '../../../../support/volumes.ts';
 import { type LineFixture, startLineFixture } from './fixture.ts';
 
 const serverFailpoints = [
@@ -59,9 +60,17 @@ it.each(agentFailpoints)('joins once if the agent stops at %s', async (failpoint
   const agent = await fixture.boot(host, line, { SKEP_AGENT_FAILPOINTS: `file:${file}` });
   await agent.whenEnded();
   rmSync(file);
+  // The manager lists the node while a second attempt still waits for its response.
+  getSimulatedEngine(host).fault({ match: 'POST /swarm/join', kind: 'delay', when: 'after', delayMs: 2_000 });
   await agent.start();
   await fixture.waitForStatus(agent, /^joined$/);
   await fixture.expectJoinedOnce(host);
+  await waitUntilIdle(fixture.system);
+  const { nodeHistory } = await fixture.system.graphql(
+    '{ nodeHistory(first: 5) { edges { node { machineName availability new } } } }',
+  );
+  const entries = nodeHistory.edges.filter(({ node }: any) => node.machineName === host.hostname);
+  expect(entries.map(({ node }: any) => node.availability ?? node.new)).toContain('ACTIVE');
 });
 
 it.each([
