@@ -81,7 +81,7 @@ export type Model = {
   state: EngineState;
   /** The machine that has the data of each service. */
   homes: Map<string, Machine>;
-  /** The earlier homes of each service, from which a user has accepted a move. */
+  /** The earlier homes of each service, of which a user has accepted a copy. */
   staleHomes: Map<string, Machine[]>;
   /** The machine on which each service ran last. */
   lastMachines: Map<string, Machine>;

@@ -221,7 +221,11 @@ const recordCommand = (model: Model, command: string): void => {
     // Without a move, the command gives up the data of a machine that is gone, and the next start makes a new home.
     const [last, home] = [model.lastMachines.get(third), model.homes.get(third)];
     if (last && last !== home) {
-      const stale = [...(model.staleHomes.get(third) ?? []), ...(home ? [home] : [])];
+      // Only the source of an accepted copy becomes stale. Data that is given up was copied nowhere.
+      const stale = [
+        ...(model.staleHomes.get(third) ?? []),
+        ...(home && words.includes('--to') ? [home] : []),
+      ];
       model.staleHomes.set(
         third,
         stale.filter((machine) => machine !== last),
