@@ -196,6 +196,8 @@ export const canFollow = (model: Model, advice: Advice): boolean => {
   if (isUnsafe(model, advice, command)) return false;
   // Nobody can tell where the data of such a service is until the copy has left.
   if (splitArgs(advice.command).some((word) => findCopiedNodeOfService(model.state, word))) return false;
+  // A copy makes tasks fail at any time, so the problem of a service may have ended since it was read.
+  if (advice.problem?.subject.kind === 'SERVICE' && listCopiedNodes(model.state).length > 0) return false;
   if (isForLater(advice)) return isDue(model, advice);
   // Skep offers a step for each answer to the question which machine is the original, and the model knows it.
   if (advice.code === 'NODE_COPIED')
