@@ -105,7 +105,7 @@ export const isForLater = ({ text }: Advice): boolean => text.startsWith('When '
 const isDue = (model: Model, { machine }: Advice): boolean =>
   machine?.isForgotten === false && isOrphan(model, machine);
 
-/** Splits a chain of commands, and puts workers in place of NODE. It returns none if there are too few. */
+/** Splits a chain of commands, and puts workers in place of NODE. It returns none if a placeholder remains. */
 const listCommands = (model: Model, { command }: Advice): string[] => {
   const { state, machines } = model;
   const workers = machines
@@ -115,7 +115,7 @@ const listCommands = (model: Model, { command }: Advice): string[] => {
         node.role === 'WORKER' && !mayMissRaftGroup(model, node) && !listCopiedNodes(state).includes(node),
     );
   const filled = command.replace(/\bNODE\b/g, (placeholder) => workers.shift()?.id ?? placeholder);
-  return /\bNODE\b/.test(filled) ? [] : filled.split(' && ');
+  return /\b(?:NODE|HOST)\b/.test(filled) ? [] : filled.split(' && ');
 };
 
 /**
