@@ -75,7 +75,11 @@ const addResources = async (deps: Deps, { nodes }: Cluster, items: readonly Exam
 
 export const createServiceFollower = (deps: Deps) => {
   const { state, inventory, clock } = deps;
-  const examined = new WeakMap<CachedService, { tasks: readonly Task[]; atMs: number }>();
+  /** Tasks and nodes are read separately, so a task can be known before its new node, and has no place until then. */
+  const examined = new WeakMap<
+    CachedService,
+    { tasks: readonly Task[]; unknownNodeIds: readonly string[]; atMs: number }
+  >();
   /** By service id. Unlike `examined`, it outlasts an update of the service. */
   const started = new Map<string, { clusterId: string; taskIds: ReadonlySet<string> }>();
 
@@ -87,7 +91,7 @@ export const createServiceFollower = (deps: Deps) => {
         return false;
       const [last, tasks] = [examined.get(service), state.tasks(cluster.id, service.id)];
       if (tasks.length === 0 && service.replicas !== 0) return false;
-      if (last?.tasks !== tasks) return true;
+      if (last?.tasks !== tasks || last.unknownNodeIds.some((id) => cluster.nodes.has(id))) return true;
       return (
         atMs - last.atMs >= recheckMs && (stored.get(service.id) ?? []).some(({ move }) => move !== null)
       );
@@ -128,11 +132,15 @@ export const createServiceFollower = (deps: Deps) => {
       saved: changes.flatMap(({ saved = [] }) => saved),
       removed: changes.flatMap(({ removed = [] }) => removed),
     });
+    const hasKnownNode = ({ nodeId }: Task): boolean => cluster.nodes.has(nodeId ?? '');
     for (const { service, tasks } of items) {
-      examined.set(service, { tasks, atMs });
+      const unknownNodeIds = tasks
+        .filter((task) => !hasKnownNode(task))
+        .flatMap(({ nodeId }) => nodeId ?? []);
+      examined.set(service, { tasks, unknownNodeIds, atMs });
       started.set(service.id, {
         clusterId: cluster.id,
-        taskIds: new Set(tasks.filter(hasRun).map(({ id }) => id)),
+        taskIds: new Set(tasks.filter((task) => hasRun(task) && hasKnownNode(task)).map(({ id }) => id)),
       });
     }
     for (const [id, { clusterId }] of started) if (!state.hasService(clusterId, id)) started.delete(id);

@@ -5,6 +5,7 @@ import { createEngineApi } from '../../../../support/engine-api.ts';
 import { createService, listTasks, removeServices } from '../../../../support/services.ts';
 import type { Member } from '../../../../support/system.ts';
 import { until } from '../../../../support/until.ts';
+import { getSimulatedEngine } from '../../../../support/volumes.ts';
 import { type ReplacementFixture, startReplacementFixture } from './fixture.ts';
 
 describe('replaceHost in other situations, on simulated engines', () => {
@@ -19,7 +20,10 @@ describe('replaceHost in other situations, on simulated engines', () => {
     warnings.find((warning: any) => warning.code === code)?.message;
   const label = (node: string, key: string) =>
     succeed('updateNodeLabels', { cluster: fixture.cluster, nodes: [node], set: [{ key, value: 'yes' }] });
-  const joinWithDocker = async ({ host, hostId }: Member): Promise<string> => {
+  const joinWithDocker = async (
+    { host, hostId }: Member,
+    afterJoin?: () => Promise<void>,
+  ): Promise<string> => {
     const { JoinTokens } = await fixture.engine.get('/swarm');
     const request = {
       ListenAddr: '0.0.0.0:2377',
@@ -27,6 +31,7 @@ describe('replaceHost in other situations, on simulated engines', () => {
       JoinToken: JoinTokens.Worker,
     };
     expect(await createEngineApi(host).post('/swarm/join', request)).toMatchObject({ status: 200 });
+    await afterJoin?.();
     return until(async () => {
       const { node } = (
         await fixture.system.graphql(`{ host(id: "${hostId}") { node { id status { state } } } }`)
@@ -52,8 +57,19 @@ describe('replaceHost in other situations, on simulated engines', () => {
   it('reports an empty start after a join with docker, also once the old node is gone', async () => {
     const { problems, createDatabase, swapMachine } = fixture;
     await createDatabase('ledger', 'm2', 'node.hostname==m2');
-    const { fresh, input } = await swapMachine('m2');
-    await joinWithDocker(fresh);
+    const { fresh, input, oldNodeId } = await swapMachine('m2');
+    // Skep reads tasks and nodes separately, so it can know a task before its node.
+    const manager = getSimulatedEngine(fixture.leader);
+    for (const match of ['GET /nodes', 'GET /nodes/*']) manager.fault({ match, kind: 'hold' });
+    await joinWithDocker(fresh, async () => {
+      await until(async () => {
+        const { service } = await fixture.system.graphql(
+          '{ service(id: "ledger") { tasks { state nodeId } } }',
+        );
+        return service.tasks.some(({ state, nodeId }: any) => state === 'RUNNING' && nodeId !== oldNodeId);
+      }, 'Skep knows the new task');
+      manager.clearFaults();
+    });
     expect(await problems.waitFor('DATA_LEFT_BEHIND')).toMatchObject({
       severity: 'ERROR',
       cause: expect.stringContaining('another machine named m2, which lacks the volume ledger'),
