@@ -44,7 +44,11 @@ export const suggestMovingData = (
   );
   if (!node || decommission?.relocations) return [];
   if (decommission) return [moveDataStep];
-  const reference = toNodeReference(node, requireCluster(deps.clusters, clusterId).nodes, deps.hosts);
+  // A decommission refuses a hostname that a removed machine had, unless it is also the name of the host.
+  const reference =
+    deps.hosts.findByName(node.hostname)?.membership?.nodeId === node.id
+      ? toNodeReference(node, requireCluster(deps.clusters, clusterId).nodes)
+      : node.id;
   return [
     mutationStep(
       `Decommission ${node.hostname} instead, and move its volumes to other nodes`,

@@ -43,6 +43,17 @@ it('is offered wherever data would stay', async () => {
   ).toEqual(['skep service move db', 'skep service move queue']);
 });
 
+it('is offered with the id of a node whose host has another name, as after a namesake', async () => {
+  const rename = (name: string) => swarm.succeed('renameHost', { cluster: undefined, id: old.hostId, name });
+  await rename(`${nodes[0]}-2`);
+  const removal = await swarm.dryRun('removeNodes', { nodes, force: true });
+  await rename(old.host.hostname);
+  const { node } = await swarm.system.graphql(`{ node(ref: "${nodes[0]}") { id } }`);
+  expect(listCommands(findWarning(removal, 'DATA_STAYS'))).toEqual([
+    `skep decommission ${node.id} --move-data`,
+  ]);
+});
+
 it('is refused before anything stops while data would stay that is not named', async () => {
   const { failure } = await swarm.dryRun('decommissionNodes', { nodes, moveData: true });
   expect(failure).toMatchObject({
