@@ -183,6 +183,8 @@ it('leads back from an image that writes to an anonymous volume', async () => {
     });
     const volume = await until(async () => {
       const name = getAnonymousVolume(worker.host, 'pg_db');
+      const { service } = await swarm.system.graphql('{ service(id: "pg_db") { tasks { state image } } }');
+      expect(service.tasks).toContainEqual({ state: 'RUNNING', image: 'postgres:18-alpine' });
       // This preview measures the volume, which is still empty.
       const preview =
         readVolume(worker.host, name) && (await swarm.dryRun('removeService', { service: 'pg_db' }));
