@@ -108,7 +108,7 @@ const mergeGroup = (guard: GuardName, group: readonly Guard[]): Guard => {
   const isTransient = group.every((each) => each.isTransient);
   const merged = { guard, ...mergeFindings(group), ...(isTransient && { isTransient }) };
   const { subjects = [] } = merged;
-  const names = [...new Set(subjects.map(({ name }) => name))];
+  const names = [...new Set(subjects.map(({ name }) => name))].sort();
   const hasOneTitle = new Set(group.map(({ title }) => title)).size === 1;
   if (hasOneTitle || names.length < 2 || !subjects.every(({ kind, detail }) => kind === 'SERVICE' && detail))
     return merged;
