@@ -21,6 +21,8 @@ export async function startEngineProxy(socketPath: string, enginePort: number): 
       outgoing.destroy();
     };
     const upstream = request({ host: '127.0.0.1', port: enginePort, method, path, headers }, (response) => {
+      // `pipeline` throws if its destination is closed.
+      if (outgoing.destroyed) return void response.destroy();
       if (isInfo && response.statusCode === 200) {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
