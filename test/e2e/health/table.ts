@@ -71,7 +71,7 @@ const checkAgreement = async (lab: HealthLab, node: Node, [, fault, , kind]: Cas
   );
   if (down) expect([state, down.cause]).toEqual(['DOWN', expect.stringContaining(clause)]);
   // Everything else is listed under the problem of the node or the cluster.
-  if (down || fault === 'locked') expect(problems).toHaveLength(1);
+  if (down || fault === 'locked') expect(problems, JSON.stringify(problems)).toHaveLength(1);
   const { outages, cluster } = await lab.system.graphql(
     'query($node: String!) { outages(filter: { machines: [$node], ongoing: true }) { edges { node { summary } } } cluster(id: "test") { quorum { adviceCause } } }',
     { node: node.id },

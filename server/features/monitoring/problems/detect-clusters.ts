@@ -5,7 +5,12 @@ import { isRetiredAndOffline } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import { type Cluster, getClusterQuorum, getClusterState } from '../../../swarm/clusters/cluster.ts';
+import {
+  type Cluster,
+  getClusterQuorum,
+  getClusterState,
+  isLockedOut,
+} from '../../../swarm/clusters/cluster.ts';
 import { getClusterAdvice } from '../../../swarm/clusters/health/advice.ts';
 import { isListedMissing } from '../../../swarm/clusters/health/diagnose-node.ts';
 import { findOfflineMajority, listManagers } from '../../../swarm/clusters/health/manager-states.ts';
@@ -173,7 +178,7 @@ export const detectClusterProblems = (
       ...(nodeId && { coveredBy: getTopicProblemId('node', nodeId) }),
       // The cluster's problem leads to all locked managers, but only this one has a button for a stored key.
       ...(nodeId &&
-        cluster.readError &&
+        (cluster.readError || isLockedOut(cluster)) &&
         !cluster.storedUnlockKey && { causedBy: getTopicProblemId('cluster', cluster.id) }),
     }),
   );

@@ -162,6 +162,27 @@ it('a root rotation that is blocked by a Down node', () => {
 const problemTitles = (overrides: Partial<Cluster>): string[] =>
   detectClusterProblems({ ...cluster, ...overrides }, noHosts, null, start, 0).map(({ what }) => what);
 
+it.each([
+  [['c'], [undefined]],
+  [
+    ['b', 'c'],
+    ['cluster:c', 'cluster:c'],
+  ],
+])('before a read has failed, the locked managers %j are listed under %j', (lockedIds, causeIds) => {
+  const hosts = {
+    find: () => null,
+    findByMember: (id: string) =>
+      lockedIds.includes(id)
+        ? { id, name: id, status: 'CONNECTED', report: { swarm: { localState: 'LOCKED' } } }
+        : null,
+    list: () => [],
+  } as unknown as Hosts;
+  const lockedManagers = lockedIds.map((nodeId) => ({ nodeId })) as unknown as Cluster['lockedManagers'];
+  const problems = detectClusterProblems({ ...cluster, lockedManagers }, hosts, null, start, 0);
+  const locked = problems.filter(({ kind }) => kind === 'MANAGER_LOCKED');
+  expect(locked.map(({ causedBy }) => causedBy)).toEqual(causeIds);
+});
+
 it('the problem about an unsaved unlock key names the key in its title', () => {
   expect(problemTitles({ swarm: { ...swarm, unlockKeyDigest: 'k' } })).toEqual([
     'autolock is on, but the current unlock key was never fetched through Skep',
