@@ -27,21 +27,25 @@ const formatNodeCount = (count: number): string => `${count} node${count === 1 ?
 const getReservedBytes = (template: JsonObject): number =>
   getNumber(getObject(getObject(template, 'Resources'), 'Reservations'), 'MemoryBytes');
 
-/** A task holds its reservation until it has ended, whatever its desired state (swarmkit scheduler, `updateTask`). */
-export const hasMemoryFor = (cluster: Cluster, service: Service, node: SwarmNode): boolean => {
+/**
+ * Returns a filter for the nodes that have the memory for one more task of the service. A task holds its reservation
+ * until it has ended, whatever its desired state (swarmkit scheduler, `updateTask`).
+ */
+export const createMemoryFilter = (cluster: Cluster, service: Service): ((node: SwarmNode) => boolean) => {
   const neededBytes = getReservedBytes(getObject(service.spec, 'TaskTemplate'));
-  if (neededBytes === 0) return true;
-  const usedBytes = [...cluster.tasks.values()]
-    .filter(({ nodeId, state }) => nodeId === node.id && state !== 'pending' && !TERMINAL_STATES.has(state))
-    .reduce((sum, { spec }) => sum + getReservedBytes(spec), 0);
-  return usedBytes + neededBytes <= NODE_MEMORY_BYTES;
+  if (neededBytes === 0) return () => true;
+  const usedBytes = new Map<string | undefined, number>();
+  for (const { nodeId, state, spec } of cluster.tasks.values())
+    if (state !== 'pending' && !TERMINAL_STATES.has(state))
+      usedBytes.set(nodeId, (usedBytes.get(nodeId) ?? 0) + getReservedBytes(spec));
+  return ({ id }) => (usedBytes.get(id) ?? 0) + neededBytes <= NODE_MEMORY_BYTES;
 };
 
 /** Each node counts for the first filter that it fails. @param fullCount the nodes that fail only the replica limit. */
 const formatSchedulingError = (cluster: Cluster, service: Service, fullCount: number): string => {
   const nodes = [...cluster.nodes.values()];
   const available = nodes.filter((node) => node.state === 'ready' && node.spec.Availability === 'active');
-  const fittingCount = available.filter((node) => hasMemoryFor(cluster, service, node)).length;
+  const fittingCount = available.filter(createMemoryFilter(cluster, service)).length;
   const reasons = [
     nodes.length > available.length &&
       `${formatNodeCount(nodes.length - available.length)} not available for new tasks`,
@@ -65,7 +69,8 @@ export const chooseNode = (
   const toOrder = ({ id, address }: SwarmNode): string => (world.placesByAddress ? address : id);
   // The tasks of other services only break a tie (swarmkit scheduler/scheduler.go, `nodeLess`).
   const candidates = [...cluster.nodes.values()]
-    .filter((node) => canStartOn(service, node) && hasMemoryFor(cluster, service, node))
+    .filter((node) => canStartOn(service, node))
+    .filter(createMemoryFilter(cluster, service))
     .map((node) => ({
       node,
       replicas: replicaCounts.get(node.id) ?? 0,

@@ -16,7 +16,7 @@ import {
   type World,
 } from './model.ts';
 import { hasAddressFor } from './network-routes.ts';
-import { canKeepRunningOn, canStartOn, chooseNode, dropOlderTasks, hasMemoryFor } from './placement.ts';
+import { canKeepRunningOn, canStartOn, chooseNode, createMemoryFilter, dropOlderTasks } from './placement.ts';
 import { scheduleTransition } from './postpone.ts';
 import { createTaskVolumes, findRejection, startPull } from './prepare-task.ts';
 import {
@@ -249,7 +249,7 @@ const fillNodes = (world: World, cluster: Cluster, service: Service, tasks: read
     const history = tasks.filter((task) => task.nodeId === node.id);
     const startIfItFits = (task: Task, delayMs = 0): void => {
       task.nodeId = node.id;
-      if (hasMemoryFor(cluster, service, node)) startTask(world, cluster, task, node, delayMs);
+      if (createMemoryFilter(cluster, service)(node)) startTask(world, cluster, task, node, delayMs);
       else if (task.error === '')
         setTaskState(world, cluster, task, 'pending', task.message, 'insufficient resources on 1 node');
     };
