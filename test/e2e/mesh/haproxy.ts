@@ -1,6 +1,7 @@
 // Runs HAProxy in front of the swarm, and measures the requests that it loses.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { expect } from 'vitest';
 import type { Lifetime } from '../../../lab/lifetime.ts';
 import type { MeshSwarm } from '../../../lab/mesh/swarm.ts';
 import { spawnWithLog } from '../../../lab/processes.ts';
@@ -62,7 +63,9 @@ export const startHaproxy = async (
     until(
       async () => {
         const csv = await (await fetch(`http://127.0.0.1:${stats}/;csv`)).text();
-        return csv.match(/^web,.*,UP,.*L7OK/gm)?.length === hosts.length;
+        const servers = csv.match(/^web,n\d.*/gm) ?? [];
+        expect(servers).toEqual(hosts.map(() => expect.stringMatching(/,UP,.*L7OK/)));
+        return true;
       },
       'HAProxy uses every node',
       120_000,
