@@ -311,6 +311,8 @@ export type Overlay = {
   readonly withoutGossip: Set<string>;
   /** The addresses of the engines that could not open the gossip port when they started. */
   readonly withoutListener: Set<string>;
+  /** The addresses of the hosts that cannot count datagrams, which makes the probes to them inconclusive. */
+  readonly withoutCounters: Set<string>;
   /** By address. The default is 1,500. */
   readonly mtus: Map<string, number>;
   /** The source addresses that routes choose in place of a host's own. */

@@ -20,6 +20,7 @@ const createOverlay = (): Overlay => ({
   emptyTables: new Set(),
   withoutGossip: new Set(),
   withoutListener: new Set(),
+  withoutCounters: new Set(),
   mtus: new Map(),
   routes: new Set(),
   connections: new Map(),
@@ -61,7 +62,10 @@ const getHostNetwork = (world: World, overlay: Overlay, ownAddress: string): Hos
     readMtu: (address) => (address === ownAddress ? (overlay.mtus.get(address) ?? 1_500) : undefined),
     hasAddress: (address) => address === ownAddress,
     isGossipListening: () => !overlay.withoutListener.has(ownAddress),
-    countDatagrams: (address) => (address === ownAddress ? (overlay.received.get(address) ?? 0) : null),
+    countDatagrams: (address) =>
+      address === ownAddress && !overlay.withoutCounters.has(address)
+        ? (overlay.received.get(address) ?? 0)
+        : null,
     sendProbes: async ({ probes }) =>
       probes.map(({ address, port, greet }) => {
         // No agent can listen at a simulated address.

@@ -4,9 +4,9 @@ import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { getDetectionMs } from '../clusters/health/health-delays.ts';
 import type { NetworkFault } from '../clusters/health/node-faults.ts';
-import type { ListNetworks } from './attachments.ts';
 import { blameNodes, blameWrongSources, type Path } from './blame.ts';
 import { type GossipGap, type GossipView, gossipGraceMs } from './gossip.ts';
+import type { ListNetworks } from './path-usage.ts';
 
 type Cause = NetworkFault['cause'];
 

@@ -3,7 +3,6 @@ import type { Network } from '../../../protocol/results/networks.ts';
 import { listTaskNetworks, publishesThroughIngress } from '../services/address-usage.ts';
 import type { SwarmState } from '../services/state.ts';
 import { hasNotEnded, isEnding, type Task } from '../tasks/tasks.ts';
-import type { Path } from './blame.ts';
 
 /** `nodeIds` are the nodes of `tasks`. */
 export type AttachedNetwork = { network: Network; tasks: Task[]; nodeIds: Set<string> };
@@ -38,38 +37,8 @@ export const isOnNetwork = ({ network, nodeIds }: AttachedNetwork, nodeId: strin
   network.ingress || nodeIds.has(nodeId);
 
 /** Lists the names of the networks whose tasks may send packets between two nodes. */
-const listNetworksBetween = (attached: readonly AttachedNetwork[], a: string, b: string): string[] =>
+export const listNetworksBetween = (attached: readonly AttachedNetwork[], a: string, b: string): string[] =>
   attached
     .filter((entry) => isOnNetwork(entry, a) && isOnNetwork(entry, b))
     .filter(({ nodeIds }) => nodeIds.has(a) || nodeIds.has(b))
     .map(({ network }) => network.name);
-
-/** Returns the networks that use a path, or null if the tasks are unknown. */
-export type ListNetworks = (path: Path) => readonly string[] | null;
-
-/** A path stays in use between two tasks of a service that keeps restarting. */
-const usageLifetimeMs = 60_000;
-
-/** A path that comes into use may have just been repaired, so it counts as unused for this long while it is retested. */
-const retestGraceMs = 30_000;
-
-/** Returns a function to call for each assessment of one cluster. The tasks are read only if a path is broken. */
-export const createUsageTracker = (state: SwarmState, requestRetest: (path: Path) => void) => {
-  const lastUsage = new Map<string, { networks: readonly string[]; atMs: number }>();
-  const lastUnusedAtMs = new Map<string, number>();
-  return (clusterId: string, nowMs: number): ListNetworks => {
-    for (const [key, { atMs }] of lastUsage) if (nowMs - atMs >= usageLifetimeMs) lastUsage.delete(key);
-    for (const [key, atMs] of lastUnusedAtMs) if (nowMs - atMs >= retestGraceMs) lastUnusedAtMs.delete(key);
-    let attached: AttachedNetwork[] | null | undefined;
-    return ({ from, to }) => {
-      if (attached === undefined) attached = listAttachedNetworks(state, clusterId);
-      const networks = attached && listNetworksBetween(attached, from, to);
-      const key = `${from} ${to}`;
-      if (networks?.length) lastUsage.set(key, { networks, atMs: nowMs });
-      const recent = lastUsage.get(key)?.networks ?? networks;
-      if (recent?.length === 0) lastUnusedAtMs.set(key, nowMs);
-      else if (lastUnusedAtMs.has(key)) requestRetest({ from, to });
-      return lastUnusedAtMs.has(key) ? [] : recent;
-    };
-  };
-};

@@ -15,11 +15,13 @@ import {
   type NetworkAssessment,
   type PathGroup,
 } from './assess-network.ts';
-import { createUsageTracker } from './attachments.ts';
+import { listAttachedNetworks } from './attachments.ts';
+import type { Path } from './blame.ts';
 import { createGossipTracker, type GossipView } from './gossip.ts';
 import { allowsRoutineProbes, listOverlayMembers } from './members.ts';
 import type { MissingTaskDeps } from './missing-tasks.ts';
 import { createEventDetector } from './network-events.ts';
+import { createUsageTracker } from './path-usage.ts';
 import type { FaultKind } from './probe-ledger.ts';
 import { createProber, type ProberDeps } from './prober.ts';
 import { createTableChecks } from './table-checks.ts';
@@ -53,9 +55,11 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
 
   const getNodeId = (hostId: string): string => hosts.find(hostId)?.membership?.nodeId ?? '';
   const getHostId = (nodeId: string): string => hosts.findByMember(nodeId)?.id ?? '';
-  const trackUsage = createUsageTracker(state, ({ from, to }) =>
-    prober.requestRetest(getHostId(from), getHostId(to)),
-  );
+  const toPath = ({ from, to }: DataPathFault): Path => ({ from: getNodeId(from), to: getNodeId(to) });
+  const trackUsage = createUsageTracker({
+    request: ({ from, to }) => prober.requestRetest(getHostId(from), getHostId(to)),
+    isPending: ({ from, to }, sinceMs) => prober.isRetestPending(getHostId(from), getHostId(to), sinceMs),
+  });
 
   /** Only a fault that is tested again may impair a node, because nothing else would end it. */
   const isRetested = ({ from, to, isGuessed }: DataPathFault): boolean =>
@@ -84,10 +88,14 @@ export const createClusterWatch = (deps: ClusterWatchDeps) => {
 
   const assess = (cluster: Cluster, gossip: GossipView): NetworkAssessment => {
     const nowMs = clock.now().getTime();
-    const listNetworks = trackUsage(cluster.id, nowMs);
+    const listNetworks = trackUsage(
+      () => listAttachedNetworks(state, cluster.id),
+      prober.listSuspects().map(toPath),
+      nowMs,
+    );
     const listPaths = (kind: FaultKind): BrokenPath<DataPathFault>[] =>
       dataPathFaults.list(cluster.id).flatMap((fault) => {
-        const path = { from: getNodeId(fault.from), to: getNodeId(fault.to) };
+        const path = toPath(fault);
         return fault.kind === kind
           ? { ...path, sinceMs: Date.parse(fault.foundAt), networks: listNetworks(path), detail: fault }
           : [];

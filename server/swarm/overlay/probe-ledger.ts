@@ -156,6 +156,7 @@ export const createProbeLedger = () => {
       }
       return { confirmed, suspected };
     },
+    listSuspects: (): DataPathFault[] => [...suspects.values()],
     /** Whether the direction has a loss that waits for its confirmation. */
     isSuspected: (direction: { from: string; to: string }): boolean =>
       faultKinds.some((kind) => suspects.has(`${toDirectionKey(direction)} ${kind}`)),

@@ -44,6 +44,8 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
   const { config, dataPaths, dataPathFaults, clock } = deps;
   const schedule = createProbeSchedule(config.fullProbeSeconds * 1_000);
   const ledger = createProbeLedger();
+  /** For each direction with a stored loss that can be tested, the start of the last probe that found it. */
+  let confirmedAtMs = new Map<string, number>();
   let lastMtu: { value: number | null; expiresAtMs: number } | undefined;
 
   /** A retest must see networks that were created again with a smaller MTU. */
@@ -94,7 +96,11 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
 
   return {
     areConnected: ledger.areConnected,
+    listSuspects: ledger.listSuspects,
     requestRetest: ledger.requestRetest,
+    /** Whether a direction has a stored loss that can be tested, and that no probe since that time has found again. */
+    isRetestPending: (from: string, to: string, sinceMs: number): boolean =>
+      (confirmedAtMs.get(toDirectionKey({ from, to })) ?? Number.POSITIVE_INFINITY) < sinceMs,
     run: async (
       cluster: Cluster,
       members: readonly OverlayMember[],
@@ -117,12 +123,14 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
       const confirmMs = getDetectionMs(cluster);
       ledger.prune(faults, (id) => ends.has(id), clock.now().getTime());
       const testable = faults.filter(({ from, to }) => ends.has(from) && ends.has(to));
+      confirmedAtMs = new Map(testable.map(toDirectionKey).map((key) => [key, confirmedAtMs.get(key) ?? 0]));
       const retests = ledger
         .listDueRetests(testable, { isUsed, confirmMs }, clock.now().getTime())
         .slice(0, maxProbesPerRun);
       const probes = [...schedule.take(hostIds, maxProbesPerRun, clock.monotonicMs()), ...retests];
       if (probes.length === 0) return;
 
+      const startedAtMs = clock.now().getTime();
       const links = await toLinks(cluster, probes, ends, faults);
       const [probed, gossipPorts] = await Promise.all([
         dataPaths.probe(links, signal),
@@ -151,6 +159,7 @@ export const createProber = (deps: ProberDeps, isUsed: (fault: DataPathFault) =>
         const untested = [...ends.keys()].filter((to) => to !== from && !ledger.isSuspected({ from, to }));
         schedule.addUrgent(untested.map((to) => ({ from, to, isSmall: true, purpose: 'FOLLOW_UP' })));
       }
+      for (const loss of confirmed) confirmedAtMs.set(toDirectionKey(loss), startedAtMs);
       await dataPaths.store(checked, confirmed);
     },
   };

@@ -1,5 +1,5 @@
 // The network watcher on a simulated swarm of three, without any request by a user.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { queryDatabase } from '../../../support/database.ts';
 import { engines } from '../../../support/engines.ts';
 import { waitForAgents } from '../../../support/operations.ts';
@@ -38,19 +38,27 @@ describe.skipIf(engines.kind === 'real')('the overlay network of three nodes', (
     swarm.overlay.mtus.clear();
   });
 
-  it('raises no alarm for a port that is opened just before a service uses it', async () => {
-    const { system } = swarm;
+  it('raises no alarm for a port that is opened just before a service uses it, even if the retest is slow', async () => {
+    const { system, overlay } = swarm;
     const reopen = swarm.drop({ to: 'n2', port: 4_789 });
     const listSeverities = async (): Promise<string[]> =>
       (await system.graphql('{ problems { kind severity } }')).problems.flatMap(({ kind, severity }: any) =>
         kind === 'DATA_PATH_BLOCKED' ? severity : [],
       );
     await until(async () => (await listSeverities()).includes('NOTE'), 'the port is a note', 60_000);
+    overlay.withoutCounters.add(swarm.getAddress('n2'));
     reopen();
     await swarm.deploy();
+    onTestFinished(swarm.undeploy);
+    const resultAtMs = system.now().getTime() + 45_000;
+    await until(
+      () => system.now().getTime() >= resultAtMs,
+      'the retest has had no result for 45 seconds',
+      60_000,
+    );
+    overlay.withoutCounters.clear();
     await until(async () => (await listSeverities()).length === 0, 'the note has ended', 60_000);
     expect((await swarm.problems.history()).filter(({ severity }) => severity !== 'NOTE')).toEqual([]);
-    await swarm.undeploy();
   });
 
   it('notes a blocked port, impairs its node once a service uses it, and ends both by itself', async () => {
